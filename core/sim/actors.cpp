@@ -238,9 +238,10 @@ void world::act(machine& where, node::run_process item) {
         count("fault_script_leaves");
         where.leavings.insert(item.package);
     }
-    after(wait, [this, &where, life, request, code, late] {
+    auto end = [this, &where, life, request, code, late] {
         if (where.life == life) script_ends(where, request, late ? -15 : code, late);
-    });
+    };
+    item.label == "halt_script" && !hangs ? stop_ends(where, item.package, "", wait, end) : after(wait, end);
 }
 
 void world::act(machine& where, node::kill_process item) {
@@ -280,11 +281,6 @@ void world::act(machine& where, const node::clear_package& item) {
         if (left) answer.ended.emplace_back("1 left");
         if (where.daemon_life == daemon_life) deliver(where, std::move(answer));
     });
-}
-
-void world::act(machine& where, const node::kill_servers& item) {
-    (void)servers_end(where, {{}, item.package, item.part});
-    if (item.part.empty()) where.leavings.erase(item.package);
 }
 
 void world::process_ends(machine& where, request_id request, std::int32_t code, bool timed_out) {
@@ -387,13 +383,15 @@ void world::resource(machine& where, const node::call_plugin& item) {
     bool breakable = !stops && (item.instance.find("/filesystem ") != std::string::npos ||
                                 (starts && item.instance.find(' ') == std::string::npos));
     if (breakable) where.breakable_calls[request] = item.instance;
-    after(wait, [=, this, &where, instance = item.instance] {
+    auto end = [=, this, &where, instance = item.instance] {
         if ((breakable && where.breakable_calls.erase(request) == 0) || where.life != life) return;
         if (stops && outcome == call_outcome::ok && !outlives_stop(where, instance))
             where.resources[package].erase(instance);
         if (starts && outcome == call_outcome::ok) server_begins(where, instance);
         if (where.daemon_life == daemon_life) deliver(where, node::plugin_answer{request, outcome, ""});
-    });
+    };
+    const auto part = item.instance.substr(package.size() + 1);
+    stops&& part.find(' ') == std::string::npos ? stop_ends(where, package, part, wait, end) : after(wait, end);
 }
 
 // Without a throw of the dice: what is asked now and then must not change the rest of a seed.

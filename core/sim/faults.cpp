@@ -1,6 +1,7 @@
 #include "sim/faults.hpp"
 
 #include <array>
+#include <memory>
 
 namespace mainstay::sim {
 
@@ -280,6 +281,25 @@ void fault_source::blink(dice random) {
             auto late = random_.between(duration{0}, duration{at_once ? 1'000 : 300'000});
             world_.after(out + late, [this, a = names[i], b = names[j]] { both_ways(a, b, false); });
         }
+}
+
+void fault_source::restart_switch(dice random) {
+    random_ = random;
+    world_.count("fault_switch_restart");
+    auto port = [this, up = std::make_shared<std::map<std::string, bool>>()](const std::string& name, bool is_up) {
+        (*up)[name] = is_up;
+        for (const auto& other : world_.names())
+            if (other != name) both_ways(name, other, !is_up || !(*up)[other]);
+    };
+    const auto out = random_.between(duration{1'000'000}, duration{12'000'000});
+    for (const auto& name : world_.names()) {
+        port(name, false);
+        auto when = out + random_.between(duration{0}, duration{random_.chance(0.4) ? 7'000'000 : 500'000});
+        for (auto changes = random_.chance(0.3) ? 3 : 1; changes > 0; --changes) {
+            world_.after(when, [port, name, changes] { port(name, changes % 2 == 1); });
+            when += random_.between(duration{50'000}, duration{1'500'000});
+        }
+    }
 }
 
 void fault_source::hold_back(dice random) {

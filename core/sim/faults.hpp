@@ -38,6 +38,8 @@ public:
     void change_members(dice random);
     void pause_guest(dice random);
     void blink(dice random);
+    // The switch restarts. Its ports come back seconds apart, and some go down once more.
+    void restart_switch(dice random);
     // An administrator fences a node or changes a package. More commands and failures come before that is done.
     void flurry(dice random);
     void member_returns(bool links_are_well = false);

@@ -66,6 +66,12 @@ struct world::machine {
         bool out_of_reach = false;  // the guard does not know it by any mark
     };
     std::map<std::string, server> servers;  // the servers that plugins started last, by instance
+    struct slow_stop {
+        std::string package;
+        std::string part;  // empty for a script
+        std::function<void()> end;
+    };
+    std::map<std::uint64_t, slow_stop> slow_stops;
     time_point lease_end = time_point::min();
     bool lease_packages = false;
     bool detached = false;  // as the guard was told

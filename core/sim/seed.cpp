@@ -90,6 +90,7 @@ public:
             dice leaving(plan_.seed * 2'860'486'313ULL + 9);
             if (leaving.chance(0.2) && !plan_.calm.contains("script_leaves")) world_->conditions().script_leaves = 0.3;
             if (dying_servers()) draw_servers();
+            if (restarts_switch() && !plan_.calm.contains("slow_stop")) world_->conditions().slow_stop = 0.6;
             // The daemon lives on for a moment while its guard kills all that runs. Not for long: what nothing proves,
             // `fencing none` assumes.
             dice resets(plan_.seed * 2'147'483'647ULL + 13);
@@ -187,6 +188,7 @@ private:
         if (holds_back()) also(&fault_source::hold_back, run_plan::holding, 0.3, 1'779'033'703ULL);
         if (has_firewalls()) also(&fault_source::close_firewall, run_plan::firewalls, 0.4, 3'144'134'277ULL);
         if (changes_tie_break()) also(&fault_source::change_tie_break, run_plan::tie_breaks, 0.5, 1'013'904'243ULL);
+        if (restarts_switch()) also(&fault_source::restart_switch, run_plan::switch_restarts, 0.3, 2'654'435'761ULL);
     }
 
     // Each kind has dice of its own, so that a new kind changes nothing about the others.
@@ -213,6 +215,12 @@ private:
     [[nodiscard]] bool changes_tie_break() const {
         constexpr std::array<std::uint64_t, 6> some{7, 12, 15, 19, 24, 32};
         return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 37) > 0;
+    }
+
+    // These seeds have slow stops too, so that a halt at the end of a lease has to be hurried.
+    [[nodiscard]] bool restarts_switch() const {
+        constexpr std::array<std::uint64_t, 7> some{3, 15, 17, 18, 21, 27, 32};
+        return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 41) > 0;
     }
 
     // In a quarter of the seeds, none of those with faults beside others.
@@ -537,10 +545,11 @@ seed_result run(const run_plan& plan, const std::function<void(const std::string
 }
 
 const std::set<std::string>& weather_kinds() {
-    static const std::set<std::string> kinds{
-        "loss",          "duplicate",   "delay",         "fence_late",    "crash_in_sync", "sync_slow",
-        "script_fail",   "script_hang", "resource_fail", "resource_hang", "service_death", "fence_fail",
-        "fence_unknown", "fence_slow",  "script_leaves", "server_death",  "server_breaks", "server_stays"};
+    static const std::set<std::string> kinds{"loss",          "duplicate",     "delay",         "fence_late",
+                                             "crash_in_sync", "sync_slow",     "script_fail",   "script_hang",
+                                             "resource_fail", "resource_hang", "service_death", "fence_fail",
+                                             "fence_unknown", "fence_slow",    "script_leaves", "server_death",
+                                             "server_breaks", "server_stays",  "slow_stop"};
     return kinds;
 }
 
@@ -673,6 +682,8 @@ const std::set<std::string>& expected_counts() {
                                              "fault_server_death",
                                              "fault_server_broken",
                                              "fault_server_stays",
+                                             "fault_slow_stop",
+                                             "fault_switch_restart",
                                              "mark_cut_off",
                                              "fault_upgrade",
                                              "fault_downgrade",

@@ -46,6 +46,7 @@ struct run_plan {
     static constexpr std::uint64_t firewalls = 16'000;
     // Arbitrators that are added, replaced or removed.
     static constexpr std::uint64_t tie_breaks = 17'000;
+    static constexpr std::uint64_t switch_restarts = 18'000;
     std::set<std::uint64_t> without;  // faults left out, counted from 1
     std::set<std::string> calm;       // kinds of weather left out, as weather_kinds() names them
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit

@@ -1,5 +1,5 @@
 // What becomes of a server behind a plugin (PACKAGE/RESOURCE): it dies at any age, breaks and goes on, outlives a stop
-// that said OK, or is dead while its status says that it runs.
+// that said OK, is slow to stop, or is dead while its status says that it runs.
 #include "sim/machine.hpp"
 
 namespace mainstay::sim {
@@ -48,6 +48,29 @@ bool world::outlives_stop(machine& where, const std::string& instance) {
     // One in two was started by somebody else for the plugin: no mark of ours leads to it.
     where.servers[instance].out_of_reach = told ? outliving_.at(instance) : servers_.chance(0.5);
     return true;
+}
+
+void world::stop_ends(machine& where, const std::string& package, const std::string& part, duration wait,
+                      std::function<void()> end) {
+    if (weather_.slow_stop == 0 || !servers_.chance(weather_.slow_stop)) return after(wait, std::move(end));
+    count("fault_slow_stop");
+    const auto number = ++order_;
+    where.slow_stops[number] = {package, part, std::move(end)};
+    after(servers_.between(duration{1'000'000}, duration{12'000'000}), [&where, number] {
+        if (auto stop = where.slow_stops.extract(number)) stop.mapped().end();
+    });
+}
+
+void world::act(machine& where, const node::kill_servers& item) {
+    (void)servers_end(where, {{}, item.package, item.part});
+    if (item.part.empty()) where.leavings.erase(item.package);
+    std::erase_if(where.slow_stops, [&](const auto& each) {
+        const auto& stop = each.second;
+        if (stop.package != item.package || (!item.part.empty() && stop.part != item.part)) return false;
+        count("mark_stop_hurried");
+        after(servers_.between(duration{1'000}, duration{100'000}), stop.end);
+        return true;
+    });
 }
 
 // What the guard finds of it by their marks is ended. True when there was any.

@@ -41,6 +41,7 @@ struct weather {
     double server_death = 0;   // per start by a plugin: the server dies by itself, at any age
     double server_breaks = 0;  // per start by a plugin: the server runs on but does not work
     double server_stays = 0;   // per stop by a plugin: it says OK and has ended nothing
+    double slow_stop = 0;      // per stop by a plugin or a script: it takes seconds, unless its server is killed
     double service_death = 0;  // per start: dies by itself within service_life_max
     duration service_life_max{20'000'000};
     double fence_fail = 0;
@@ -254,6 +255,9 @@ private:
     void look_at_resource(machine& where, const node::call_plugin& item);
     void server_begins(machine& where, const std::string& instance);
     [[nodiscard]] bool outlives_stop(machine& where, const std::string& instance);
+    // Calls `end` after `wait`. A slow stop takes longer, but ends soon after a kill of `part`.
+    void stop_ends(machine& where, const std::string& package, const std::string& part, duration wait,
+                   std::function<void()> end);
     [[nodiscard]] static bool servers_end(machine& where, const node::clear_package& item);
     [[nodiscard]] static node::call_outcome status_of(machine& where, const std::string& instance);
     void watchdog_stays(machine& where);
