@@ -17,7 +17,7 @@ endif()
 # These throw and catch nothing, and an exception from below ends the program. Two programs would carry the code to
 # clean up after one, and a node has to stay below 10 MB.
 if(NOT MAINSTAY_SANITIZE)
-  foreach(part cluster policy)
+  foreach(part model consensus cluster policy node)
     target_compile_options(mainstay_${part} PRIVATE -fno-exceptions)
   endforeach()
 endif()
