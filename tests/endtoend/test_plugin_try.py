@@ -1,5 +1,6 @@
 """`hactl plugin try` without a cluster, and an OCF agent with a real server in one."""
 import os
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -71,6 +72,28 @@ class PluginTry(unittest.TestCase):
                                 "status_command=true", "--call-timeout", "3", "--node", "node2", "--yes")
         self.assertEqual(code, 1)
         self.assertIn("WRONG  off", said)
+
+    def test_a_notifier_is_called_only_with_yes(self):
+        command = f"command=echo $MAINSTAY_EVENT >{self.directory}/told"
+        self.assertIn("Not tried: notify", self.tried("notify-exec", command)[1])
+        self.assertFalse(os.path.exists(f"{self.directory}/told"))
+        self.assertEqual(self.tried("notify-exec", command, "--yes")[0], 0)
+        with open(f"{self.directory}/told") as f:
+            self.assertEqual(f.read(), "test\n")
+        self.assertIn("WRONG  notify", self.tried("notify-exec", "command=false", "retries=0", "--yes")[1])
+
+    def test_an_event_source_and_an_arbitrator_that_reach_nobody(self):
+        with socket.socket() as closed, socket.socket(type=socket.SOCK_DGRAM) as silent:
+            closed.bind(("127.0.0.1", 0))
+            silent.bind(("127.0.0.1", 0))
+            code, said = self.tried("event-ups-nut", "ups=a", f"port={closed.getsockname()[1]}", "unreachable_after=0")
+            self.assertEqual(code, 0, said)
+            self.assertIn("event: ups_unreachable", said)
+            subprocess.run([f"{BUILD}/bin/hactl", "key", "new", f"{self.directory}/key"], check=True, timeout=60,
+                           stdout=subprocess.DEVNULL)
+            said = self.tried("arbitrator-server", "host=127.0.0.1", f"port={silent.getsockname()[1]}",
+                              f"key={self.directory}/key")[1]
+            self.assertIn("WRONG  told: unknown", said)
 
 
 class Template(unittest.TestCase):

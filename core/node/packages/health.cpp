@@ -153,8 +153,10 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     // Of an address or storage, `failed` means that the look itself has failed. During a start, a resource may still
     // wait for a service.
     bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource && now.runs();
-    // Extra looks must not shorten the time that systemd has for its restart.
-    if (!on_its_way || seen.broken == 0 || looked_at_ >= seen.counted_at + now.config.resource_check_interval) {
+    // Extra looks must not shorten the time that systemd has for its restart. Events may ask for hundreds a second.
+    const auto interval = now.config.resource_check_interval;
+    if (seen.broken == 0 ||
+        looked_at_ >= seen.counted_at + (on_its_way ? interval : std::min(interval, look_soon_after))) {
         ++seen.broken;
         seen.counted_at = looked_at_;
     }

@@ -178,6 +178,23 @@ TEST_CASE("a dead resource is restarted while an added script hangs") {
     CHECK(lab.told() == "package_changed: external_script /p/a started");
 }
 
+TEST_CASE("a flood of events does not use up the looks that a resource may fail") {
+    scripts_lab lab(web_package());
+    lab.item.tick(lab.now, lab.out);
+    auto fails_a_look_after = [&lab](duration pause) {
+        lab.now += pause;
+        lab.item.resource_ended("nginx", lab.now);
+        lab.item.tick(lab.now, lab.out);
+        lab.asked();
+        lab.answer("status nginx", call_outcome::failed);
+    };
+    for (int i = 0; i < 10; ++i) fails_a_look_after(duration{5'000});
+    fails_a_look_after(duration{1'000'000});
+    REQUIRE_FALSE(lab.item.has_failed());
+    fails_a_look_after(duration{1'000'000});
+    CHECK(lab.item.has_failed());
+}
+
 TEST_CASE("a warning stands without a gap until each added script has been tried") {
     scripts_lab lab(with_scripts({}, {"/p/old"}));
     auto told_after = [&lab](duration time) {
