@@ -156,9 +156,8 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
         return begin({verb::end_rest, done.what}, out);
     }
     removed(held, end);
-    // A check may rely on what has gone.
-    bool is_replaced = done.what.kind == part_kind::service && now_.has_service(done.what.name);
-    if (end.ok && !is_replaced) services_.doubt_all(now_, out);
+    // A check may rely on what has gone, also on the former command of a service that stays.
+    if (end.ok) services_.doubt_all(now_, out);
 }
 
 runner::outcome runner::outcome_of_script(const step& done, const process_exited& exit) const {

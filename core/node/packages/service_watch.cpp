@@ -192,8 +192,8 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
     // At once, because the next daemon goes by this warning.
     bool is_told = standing_.text.starts_with(never_passed) ||
                    (standing_.event == "inherited" && cluster::says_never_passed(standing_.text));
-    if (unproven_ && !command_ && due_ == never && !is_told) {
-        warn("service_in_doubt", never_passed);
+    if (unproven_ && !command_ && due_ == never) {
+        if (!is_told) warn("service_in_doubt", never_passed);
         due_ = at;
     }
     if (!command_) due_ = std::min(due_, at + now.probes.interval);

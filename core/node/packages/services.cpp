@@ -55,9 +55,8 @@ run_process process_of(const situation& now, const std::string& name, std::uint3
 }
 
 bool loses_a_part(const situation& now) {
-    return std::any_of(now.parts.begin(), now.parts.end(), [&now](const held_part& held) {
-        return !held.wanted && (is_script(held.what.kind) ||
-                                (held.what.kind == part_kind::service && !now.has_service(held.what.name)));
+    return std::any_of(now.parts.begin(), now.parts.end(), [](const held_part& held) {
+        return !held.wanted && (is_script(held.what.kind) || held.what.kind == part_kind::service);
     });
 }
 

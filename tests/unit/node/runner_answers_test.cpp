@@ -270,8 +270,9 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     lab.pass(0);
     CHECK_THAT(lab.told(), !Contains("service_warning_over"));
     lab.item.maintained(false);
-    lab.pass(0);
-    for (int code : {0, 1, 1}) CHECK(lab.check(code).empty());
+    REQUIRE(lab.pass(0) == words{"run check:s"});
+    lab.ends("run check:s", 0);
+    for (int code : {1, 1}) CHECK(lab.check(code).empty());
     CHECK(lab.check(1) == words{"kill service:s"});
 }
 
@@ -283,6 +284,7 @@ TEST_CASE("a check that is changed during the start ends nothing either") {
     lab.item.take_config(changed, {}, lab.out);
     lab.ends("run ready:s", 0);
     lab.pass(0);
+    lab.ends("run check:s", 2);
     for (int i = 0; i < 5; ++i) CHECK(lab.check(2).empty());
     CHECK_THAT(lab.told(), Contains("is not ended for it"));
 }
@@ -494,4 +496,39 @@ TEST_CASE("a check that fails while an address is away does not count") {
     lab.ends("run check:s", 1);
     lab.pass(0);
     CHECK((lab.told().find("does not count") != std::string::npos) == is_away);
+}
+
+TEST_CASE("a check may rely on the former command of another service") {
+    auto config = db_package();
+    config.services.front().probes.ready_command.clear();
+    config.services.front().probes.tries = 1;
+    config.services.push_back({.name = "helper", .command = "/help 1"});
+    answers_lab lab(config);
+    lab.run();
+    lab.pass(0);
+    config.services.back().command = "/help 2";
+    lab.item.take_config(config, {}, lab.out);
+    if (lab.item.take_record_wish()) lab.item.record_stored(lab.out);
+    REQUIRE(lab.asked() == words{"kill service:helper"});
+    if (GENERATE(true, false)) CHECK(lab.check(1).empty());  // while the former one is ending
+    lab.ends("run service:helper", -15);
+    if (lab.item.take_record_wish()) lab.item.record_stored(lab.out);
+    lab.pass(10);
+    CHECK(lab.ends("run check:s", 1).empty());
+    CHECK(lab.check(1).empty());
+    CHECK_THAT(lab.told(), Contains("has not passed its check"));
+    lab.check(0);
+    CHECK(lab.check(1) == words{"kill service:s"});
+}
+
+TEST_CASE("a second change in the middle of a trial begins it again at once") {
+    answers_lab lab;
+    lab.serve();
+    auto changed = db_package();
+    for (const char* command : {"/one", "/two"}) {
+        changed.services[0].probes.check_command = command;
+        lab.item.take_config(changed, {}, lab.out);
+        const auto asked = lab.pass(0);
+        CHECK(std::count(asked.begin(), asked.end(), "run check:s") == 1);
+    }
 }
