@@ -172,6 +172,13 @@ void links::worker::greet(link& on, std::uint32_t peer) {
     for (const auto& word : sealing.hello()) give(on, peer, send_kind::log, word);
 }
 
+// The next beats repeat the greeting. But with a long member_timeout they come when the former session has ended.
+void links::worker::introduce_session(time_point now) {
+    known_at = now + session_known;
+    for (auto& item : list)
+        for (auto end : item->slow ? std::vector<std::uint32_t>() : audience_on(*item)) greet(*item, end);
+}
+
 // With each beat one node outside the audience is greeted. So all nodes come to know each other's sessions, which a
 // change of the key needs.
 void links::worker::greet_next(link& on, const bytes* hello) {

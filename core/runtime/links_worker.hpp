@@ -139,13 +139,14 @@ struct links::worker {
                   {.send = [this](const std::string& to, frame_kind frame,
                                   bytes body) { everywhere(to, frame, std::move(body)); },
                    .tell = [this](key_news news) { tell.keys(std::move(news)); },
-                   .session_began = [this](time_point now) { known_at = now + session_known; },
+                   .session_began = [this](time_point now) { introduce_session(now); },
                    .greet = [this](const std::string& to, const bytes& word) { greet_on_fast_links(to, word); }}};
 
     worker(const cluster_keys& keys, const std::string& own) : name(own), sealing(keys, new_session(), own) {}
 
     [[nodiscard]] static bytes with_time(time_point at);
     void configure(const wanted_links& wanted);
+    void introduce_session(time_point now);
     [[nodiscard]] result<plugin::library> library_of(const std::string& plugin);
     [[nodiscard]] result<std::unique_ptr<link>> make(const cluster_config& cluster, const link_in_use& wanted);
     static std::vector<std::uint32_t> ends_of(const link& on, const std::string& peer);

@@ -1,5 +1,6 @@
 """What an administrator does to a cluster that works: stops an idle node, adds a third one, changes all addresses."""
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -263,6 +264,24 @@ class NewKey(Services):
         self.assertEqual(self.prober.answered_by(), serves)
         self.assertEqual(self.kinds("node1", kind="node_fenced"), [])
         self.check_safety()
+
+
+class NewKeyWithRareBeats(MainstayCase):
+    def begin(self):
+        self.lab.wait_running("web", "node1")
+
+    def test_the_nodes_know_each_other_when_the_former_key_ends(self):
+        def in_log(node, words):
+            with open(self.lab.path(node, "/var/log/mainstay/mainstayd.log")) as log:
+                return log.read().count(words)
+        self.lab.write("node1", "/etc/mainstay/cluster.conf",
+                       re.sub("member_timeout .*", "member_timeout 300s", self.lab.text))
+        self.lab.apply("node1")
+        before = {node: in_log(node, "accepts a new session") for node in self.lab.names}
+        self.lab.hactl("node1", "cluster", "key", "new")
+        for node in self.lab.names:
+            self.lab.wait(f"{node} forgets the former key", lambda: in_log(node, "forgets the sessions"))
+            self.assertGreaterEqual(in_log(node, "accepts a new session"), before[node] + 2)
 
 
 class NewKeyWhileBehind(Services):
