@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <thread>
 #include <utility>
 
+#include "cluster/state.hpp"
 #include "hactl/fields.hpp"
 #include "model/parts.hpp"
 #include "model/syntax/print.hpp"
@@ -70,6 +72,8 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
     if (records && whole) (void)runtime::finish_following(c.given.state_dir);
 }
 
+using cluster::package_of;
+
 // These are the words of cluster::effects_on_packages().
 bool starts_a_part(const json& change) {
     const auto line = change.is_string() ? change.get<std::string>() : "";
@@ -96,9 +100,9 @@ bool is_new_service(const one_change& change, const std::string& package, const 
 }
 
 bool is_given(const one_change& change, const json& package) {
-    const auto instance = text_of(package, "name");
+    const auto name = package_of(text_of(package, "name"));
     return std::any_of(change.given.begin(), change.given.end(),
-                       [name = instance.substr(0, instance.find('@'))](const auto& item) { return item.name == name; });
+                       [&name](const auto& item) { return item.name == name; });
 }
 
 // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment. That moment
@@ -128,13 +132,24 @@ std::string newest_failure(const json& package) {
                                : text_of(*newest, "node") + ": " + text_of(*newest, "reason");
 }
 
+// Most likely they need a package of the change.
+std::string others_that_have_ended(const json& status, const one_change& change, const running_generations& ran) {
+    std::string names;
+    for (const auto& package : member(status, "packages"))
+        if (const auto name = text_of(package, "name"), state = text_of(package, "state");
+            !is_given(change, package) && ran.contains(name) && state != "running" && state != "detached")
+            names += (names.empty() ? "" : ", ") + name;
+    return names.empty() ? names : ". These ran before the change too, and don't run now: " + names;
+}
+
 // The former text of the given packages. Empty if one of them did not run, because that text may be as wrong.
 std::string former_text(const context& c, const one_change& change, const running_generations& running) {
     std::string text;
     const auto& dir = c.around.config_dir;
     const auto chapters = as_written(change.before, runtime::read_own_files(dir), dir);
     for (const auto& own : change.given) {
-        if (!running.contains(own.name)) return {};
+        auto is_of_it = [&own](const auto& item) { return package_of(item.first) == own.name; };
+        if (std::none_of(running.begin(), running.end(), is_of_it)) return {};
         for (const auto& item : chapters)
             if (item.name == own.name) text += item.text + (item.text.ends_with('\n') ? "" : "\n");
     }
@@ -167,9 +182,10 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
     auto status = ask_daemon(c, "status", json::object());
     if (!status) return ". Nobody has seen what runs now: " + status.error().message;
     std::string out;
+    std::set<std::string> explained;
     for (const auto& package : member(*status, "packages")) {
         auto instance = text_of(package, "name");
-        auto name = instance.substr(0, instance.find('@'));
+        auto name = package_of(instance);
         if (!is_given(change, package)) continue;
         auto state = text_of(package, "state");
         auto ran = starts_parts ? generations.find(instance) : generations.end();
@@ -178,10 +194,12 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
             out += fmt::format(". Package {} is not through with the change yet: see hactl status", instance);
         } else if (state != "running" && state != "detached" && is_set(package, "switching") &&
                    !member(package, "disabled_on").empty()) {
-            out += fmt::format(
-                ". Package {0} does not run now ({2}): see hactl explain {1}. After a repair: hactl package enable {1} "
-                "--all-nodes",
-                instance, name, newest_failure(package));
+            out += !explained.insert(name).second ? ". Nor does " + instance + " run"
+                                                  : fmt::format(
+                                                        ". Package {0} does not run now ({2}): see hactl explain {1}. "
+                                                        "After a repair: hactl package enable {1} "
+                                                        "--all-nodes",
+                                                        instance, name, newest_failure(package));
         } else if (ran != generations.end() && state == "detached") {
             out += fmt::format(". Nobody has seen how package {} takes the change, because its node is detached now",
                                instance);
@@ -203,7 +221,7 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
                 out += fmt::format(". Service {} has ended already, and was restarted: see hactl history",
                                    text_of(service, "name"));
     }
-    return out;
+    return out.empty() ? out : out + others_that_have_ended(*status, change, generations);
 }
 
 reply<one_change> begin_change(const context& c) {

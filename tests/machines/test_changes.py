@@ -88,6 +88,17 @@ class Changes(MachinesCase):
             self.until("node1", "hactl explain c", "is down")
             self.on("node1", said.split("To go back: ")[1].splitlines()[0])
             self.runs_on("node1", "c")
+        with self.subTest("a typo in a multi-node package that another one needs"):
+            self.machines.write("node1", "/root/m.conf", "package_name m\npackage_type multi_node\nservice_name m\n"
+                                "service_cmd /bin/sleep 9000\n")
+            self.machines.write("node1", "/root/d.conf", "package_name d\nnode_name node1\ndependency_name m\n"
+                                "dependency_condition m = UP\nservice_name d\nservice_cmd /bin/sleep 9001\n")
+            self.on("node1", "hactl package add m.conf && hactl package add d.conf; sed -i s/9000/9x/ m.conf")
+            said = self.refused("node1", "hactl package change m.conf")
+            for words in ("and takes d down", "Nor does m@node2 run", "don't run now: d."):
+                self.assertIn(words, said)
+            self.on("node1", said.split("To go back: ")[1].splitlines()[0])
+            self.runs_on("node1", "d")
 
     def test_typos_in_a_command_are_found_while_the_former_one_runs(self):
         self.form_as_the_readme_says()

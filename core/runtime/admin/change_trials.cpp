@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/dependents.hpp"
 #include "cluster/service_warnings.hpp"
 #include "model/parts.hpp"
 #include "model/relocatable_addresses.hpp"
@@ -19,12 +20,18 @@ namespace mainstay::runtime {
 
 namespace {
 
-void warn_of_short_limit(const package_config& package, const char* keyword, std::optional<duration> limit,
-                         std::optional<duration> took, problems& found) {
-    if (!limit || !took || *took <= *limit) return;
+// The slowest instance counts.
+void warn_of_short_limit(const cluster::state& now, const package_config& package, const char* keyword,
+                         std::optional<duration> limit, std::optional<duration> cluster::package_state::*last_time,
+                         problems& found) {
+    duration took{0};
+    for (const auto& instance : now.instances(package))
+        if (const auto known = now.packages.find(instance); known != now.packages.end())
+            took = std::max(took, (known->second.*last_time).value_or(took));
+    if (!limit || took <= *limit) return;
     checking::add_warning(found, checking::position(package.lines, keyword, package.where), keyword,
                           fmt::format("package {} needed {:.1f} s for that last time, so it may fail with this limit",
-                                      package.name, std::chrono::duration<double>(*took).count()));
+                                      package.name, std::chrono::duration<double>(took).count()));
 }
 
 // Nobody knows which service is the monitor. The value that it has set stays, so nothing shows that it is gone.
@@ -38,15 +45,37 @@ void warn_of_lost_monitor(const package_config& before, const package_config& af
                         " any more, the next start waits for it, and the status can't foresee that. Try a move");
 }
 
+std::vector<std::string> active_instances(const cluster::state& now, const package_config& package) {
+    auto all = now.instances(package);
+    std::erase_if(all,
+                  [&now](const auto& name) { return !now.packages.contains(name) || !now.packages.at(name).active(); });
+    return all;
+}
+
 // Names a script of `after` that has never started in this running package, or is empty.
 std::string untried_script(const cluster::state& now, const package_config& before, const package_config& after) {
     const auto coming = parts_only_in(after, before);
-    const auto failed = cluster::parts_warned_of(now, after.name, "script_not_started");
-    for (const auto& script : external_scripts_of(after))
-        if (std::count(coming.begin(), coming.end(), script) > 0 ||
-            std::count(failed.begin(), failed.end(), name_of(script)) > 0)
-            return name_of(script);
-    return policy::is_adding_a_part(now, after.name) ? "a part of an earlier change" : "";
+    for (const auto& instance : active_instances(now, before)) {
+        const auto failed = cluster::parts_warned_of(now, instance, "script_not_started");
+        for (const auto& script : external_scripts_of(after))
+            if (std::count(coming.begin(), coming.end(), script) > 0 ||
+                std::count(failed.begin(), failed.end(), name_of(script)) > 0)
+                return name_of(script);
+        if (policy::is_adding_a_part(now, instance)) return "a part of an earlier change";
+    }
+    return {};
+}
+
+// "package a fails on each node, and takes b, c down"
+std::string cost_of_a_mistake(const cluster::state& now, const package_config& package) {
+    std::set<std::string> dependents;
+    for (const auto& instance : active_instances(now, package))
+        for (const auto& name : cluster::all_active_dependents(now, instance))
+            dependents.insert(cluster::package_of(name));
+    std::string names;
+    for (const auto& name : dependents) names += (names.empty() ? "" : ", ") + name;
+    return "package " + package.name + (package.everywhere() ? " fails on all nodes at once" : " fails on each node") +
+           (names.empty() ? "" : ", and takes " + names + " down");
 }
 
 // The former service ends before any new part is tried.
@@ -65,8 +94,8 @@ void judge_replaced_service(const cluster::state& now, const package_config& bef
             "two steps: add the script, wait for package_changed in hactl history, then change the service. Or halt "
             "the package first");
     checking::add_warning(found, after.where, "package_name",
-                          "the new command of " + name_of(*successor) +
-                              " can't be tried first. If it is wrong, package " + after.name + " fails on each node");
+                          "the new command of " + name_of(*successor) + " can't be tried first. If it is wrong, " +
+                              cost_of_a_mistake(now, before));
 }
 
 void refuse_end_of_subnet_wait(const cluster::state& now, const package_config& before, const package_config& after,
@@ -130,6 +159,39 @@ void refuse_addresses_left_in_commands(const package_config& before, const packa
     }
 }
 
+// `leaving` keeps the packages that `wanted` would move, because that takes long to find.
+void refuse_change_in_a_move(const cluster::state& now, const package_config& before, const package_config& after,
+                             const configuration& wanted, std::optional<std::set<std::string>>& leaving,
+                             problems& found) {
+    const auto known = now.packages.find(after.name);
+    if (known == now.packages.end()) return;  // a multi-node package does not move
+    const auto& item = known->second;
+    // After a failure, or while a service does not answer, the change may be the repair.
+    const bool moves = item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
+    const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
+    const bool is_renamed = wanted.cluster.name != now.config.cluster.name && has_checks(after);
+    if (releases_a_move(now, wanted, after)) {
+        checking::add_error(found, after.where, "package_name",
+                            "package " + after.name +
+                                " would move as soon as this change ends its warning, so a mistake in the new part "
+                                "would end it on each node",
+                            "two steps: end the warning in hactl status and let the package move (or pin it), then "
+                            "add the new part");
+    } else if (is_well && (is_renamed || needs_a_trial(before, after)) &&
+               (item.active() || is_about_to_start(now, after.name))) {
+        if (!leaving) leaving = policy::packages_to_move(now, cluster::configure{print_configuration(wanted), {}});
+        // The log itself refuses other parts during a start or a halt.
+        if (moves ? parts_of(after) == parts_of(before) : !item.active() || leaving->contains(after.name))
+            checking::add_error(found, after.where, "package_name",
+                                "package " + after.name + " is " +
+                                    (moves           ? to_string(item.phase)
+                                     : item.active() ? "about to move"
+                                                     : "about to start") +
+                                    ", so this change can't be tried first, and a mistake would end it on each node",
+                                "two steps: let it move or halt it, then change its checks, variables or parts");
+    }
+}
+
 }  // namespace
 
 problems against_untried_settings(const cluster::state& now, const configuration& wanted) {
@@ -137,45 +199,20 @@ problems against_untried_settings(const cluster::state& now, const configuration
     std::optional<std::set<std::string>> leaving;
     for (const auto& after : wanted.packages) {
         const auto* before = now.find_package(after.name);
-        const auto known = now.packages.find(after.name);
-        if (before == nullptr || known == now.packages.end()) continue;
-        const auto& item = known->second;
-        // After a failure, or while a service does not answer, the change may be the repair.
-        const bool moves =
-            item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
-        const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
-        const bool is_renamed = wanted.cluster.name != now.config.cluster.name && has_checks(after);
-        if (releases_a_move(now, wanted, after)) {
-            checking::add_error(found, after.where, "package_name",
-                                "package " + after.name +
-                                    " would move as soon as this change ends its warning, so a mistake in the new part "
-                                    "would end it on each node",
-                                "two steps: end the warning in hactl status and let the package move (or pin it), then "
-                                "add the new part");
-        } else if (is_well && (is_renamed || needs_a_trial(*before, after)) &&
-                   (item.active() || is_about_to_start(now, after.name))) {
-            if (!leaving) leaving = policy::packages_to_move(now, cluster::configure{print_configuration(wanted), {}});
-            // The log itself refuses other parts during a start or a halt.
-            if (moves ? parts_of(after) == parts_of(*before) : !item.active() || leaving->contains(after.name))
-                checking::add_error(
-                    found, after.where, "package_name",
-                    "package " + after.name + " is " +
-                        (moves           ? to_string(item.phase)
-                         : item.active() ? "about to move"
-                                         : "about to start") +
-                        ", so this change can't be tried first, and a mistake would end it on each node",
-                    "two steps: let it move or halt it, then change its checks, variables or parts");
-        }
-        if (item.active()) {
+        if (before == nullptr) continue;
+        refuse_change_in_a_move(now, *before, after, wanted, leaving, found);
+        if (!active_instances(now, *before).empty()) {
             refuse_end_of_subnet_wait(now, *before, after, found);
             refuse_addresses_left_in_commands(*before, after, wanted, found);
             warn_of_lost_monitor(*before, after, found);
             judge_replaced_service(now, *before, after, found);
         }
         if (after.run_script_timeout != before->run_script_timeout)
-            warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
+            warn_of_short_limit(now, after, "run_script_timeout", after.run_script_timeout,
+                                &cluster::package_state::start_took, found);
         if (after.halt_script_timeout != before->halt_script_timeout)
-            warn_of_short_limit(after, "halt_script_timeout", after.halt_script_timeout, item.halt_took, found);
+            warn_of_short_limit(now, after, "halt_script_timeout", after.halt_script_timeout,
+                                &cluster::package_state::halt_took, found);
     }
     return found;
 }

@@ -78,6 +78,25 @@ TEST_CASE("a check is not changed in the middle of a move, and a limit below the
     CHECK(said_of(with_check).empty());
 }
 
+TEST_CASE("a new command of a multi-node package gets the warning too, with the packages that need it") {
+    const auto head = small::configuration_text() +
+                      "package_name front\ndependency_name d\ndependency_condition agent = UP\n"
+                      "package_name agent\npackage_type multi_node\nservice_name one\n";
+    small::cluster_lab lab(head + "service_cmd /opt/server\n");
+    auto said_of = [&](const std::string& lines) {
+        auto found = runtime::against_untried_settings(lab.state, cluster::parse_canonical(head + lines).value());
+        return found.empty() ? "" : to_text(found.front());
+    };
+    CHECK(said_of("service_cmd /opt/typo\n").empty());
+    lab.run("agent@n2", small::n2);
+    lab.run("front", small::n2);
+    CHECK_THAT(said_of("service_cmd /opt/typo\n"),
+               Catch::Contains("agent fails on all nodes at once, and takes front down"));
+    CHECK_THAT(said_of("service_cmd /opt/typo\nexternal_script /opt/new\n"), Catch::Contains("two steps"));
+    lab.state.packages.at("agent@n3").start_took = duration{2'100'000};
+    CHECK_THAT(said_of("service_cmd /opt/server\nrun_script_timeout 2\n"), Catch::Contains("needed 2.1 s"));
+}
+
 TEST_CASE("a failed part is not replaced while it holds a failback back") {
     const auto head = small::configuration_text() +
                       "package_name a\nnode_name n2\nnode_name n1\nfailback_policy automatic\n"
