@@ -122,7 +122,8 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
     // A third node may be lost only in this forecast. It has shown at which end the link is broken.
     const auto link_of = began_with_two_ ? cluster::doubtful_link_of : cluster::silent_link_of;
     if (auto link = link_of(state_, *state_.find_package(name), node); !link.empty() && node != before_[name])
-        warn("clients of " + there + " may not reach it, because link " + link + " in their network is down there");
+        warn("clients of " + there + " may not reach it, because heartbeat link " + link +
+             " in their network is down there");
     if (!copy_of_service_on(state_, name, node).empty())
         warn("start of " + there + " makes a second copy of a service that runs there outside of the cluster");
     if (may_find_mount_point_busy(state_, name, node) && !cluster::is_unfit(state_, name, node))

@@ -210,7 +210,7 @@ bool examiner::has_another_node(const plan& made, const subject& item) const {
 std::string examiner::why_not_there(const plan& made, const subject& item) const {
     auto head = item.name() + " would go to " + state_.node_name(item.where);
     if (auto link = cluster::doubtful_link_of(state_, *item.config, item.where); !link.empty())
-        return head + ", where link " + link + " in the network of its clients is down";
+        return head + ", where heartbeat link " + link + " in the network of its clients is down";
     if (cluster::has_failed_start(state_, item.name(), item.where) && !has_another_node(made, item))
         return head + ", where its last start has failed";
     if (may_find_mount_point_busy(state_, item.name(), item.where) && !has_another_node(made, item))

@@ -25,8 +25,10 @@ void forget_failed_fences(state& current, const cluster_event& body) {
 
 std::string link_text(const cluster_event& body) {
     auto who = "heartbeat link " + body.source + " of node " + detail_of(body, "target");
-    return body.severity == "alarm" ? who + " is down: no answer comes over it, other links work"
-                                    : who + " works again";
+    if (body.severity != "alarm") return who + " works again";
+    const auto said = detail_of(body, "said");
+    return who + " is down: no answer comes over it, other links work" +
+           (said.empty() ? "" : ". That node says: " + said);
 }
 
 std::string arbitrator_text(const cluster_event& body) {

@@ -185,10 +185,11 @@ void own_links::tell_dead(turn& now) {
         bool dead = counts && dead_links_.contains(link);
         if (dead == now.state.alarms.contains(subject) || now.ask.is_open(subject)) continue;
         if (!dead && quiet_links_.contains(link)) continue;  // a new daemon has not seen it work yet
-        now.ask.submit_about(
-            now, subject,
-            cluster::cluster_event{
-                now.self.id, link, cluster::link_event, dead ? "alarm" : "info", {{"target", now.self.name}}});
+        string_pairs details{{"target", now.self.name}};
+        if (dead && !reason.empty()) details.emplace_back("said", reason);
+        now.ask.submit_about(now, subject,
+                             cluster::cluster_event{now.self.id, link, cluster::link_event, dead ? "alarm" : "info",
+                                                    std::move(details)});
     }
 }
 

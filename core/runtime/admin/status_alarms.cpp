@@ -157,7 +157,7 @@ private:
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},
-                 {"text", "clients may not reach package " + config.name + ", because link " + link +
+                 {"text", "clients may not reach package " + config.name + ", because heartbeat link " + link +
                               " in their network is down. Try its address; if that is silent: hactl package move " +
                               config.name + " NODE"}});
         }

@@ -465,11 +465,11 @@ TEST_CASE("a node that hears nobody in the network of the clients comes last, an
     fail_link_of_n2(two, "eth1");
     CHECK(two.told().starts_with("n1 ok"));
     fail_link_of_n2(two, "eth0");
-    CHECK(two.told().starts_with("n1: web would go to n2, where link eth0"));
+    CHECK(two.told().starts_with("n1: web would go to n2, where heartbeat link eth0"));
     auto refusal_of = [&two](const char* node) {
         return policy::against_sending(two.lab.state, cluster::package_move{"web", node});
     };
-    CHECK_THAT(refusal_of(""), Catch::Contains("would go to n2, where link eth0"));
+    CHECK_THAT(refusal_of(""), Catch::Contains("would go to n2, where heartbeat link eth0"));
     CHECK(refusal_of("n2").empty());
     two.lab.state.alarms[cluster::link_alarm("eth0", "n1")].text = "down";
     CHECK_FALSE(refusal_of("").empty());
