@@ -277,6 +277,8 @@ inline constexpr const char* lived_on_event = "lived_on";
                                 const std::string& target);
 // A heartbeat link over which a node hears nobody, while it hears them over others.
 inline constexpr const char* link_event = "link_down";
+// In that alarm, before a reason that lies on the node itself.
+inline constexpr const char* own_link_fault = ". When it went down, that node said: ";
 [[nodiscard]] std::string link_alarm(const std::string& link, const std::string& node);
 // The storage, scripts and addresses that an active package should have, and lacks.
 [[nodiscard]] std::vector<std::string> parts_not_added(const state& current, const std::string& instance);

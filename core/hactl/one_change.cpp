@@ -194,7 +194,7 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
             out += fmt::format(". Package {} is not through with the change yet: see hactl status", instance);
         } else if (state != "running" && state != "detached" && is_set(package, "switching") &&
                    !member(package, "disabled_on").empty()) {
-            out += !explained.insert(name).second ? ". Nor does " + instance + " run"
+            out += !explained.insert(name).second ? ". Package " + instance + " does not run either"
                                                   : fmt::format(
                                                         ". Package {0} does not run now ({2}): see hactl explain {1}. "
                                                         "After a repair: hactl package enable {1} "

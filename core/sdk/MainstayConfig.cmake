@@ -16,5 +16,5 @@ function(mainstay_try_plugin name)
   add_test(NAME ${name} COMMAND ${MAINSTAY_HACTL} plugin try ${name} ${ARGN} --yes
     --plugin-dir $<TARGET_FILE_DIR:${name}>)
   # On a node the command starts and switches nothing. Such a test must not count as passed.
-  set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "because mainstayd runs here")
+  set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION " 0 wrong. Not tried: .*mainstayd runs here")
 endfunction()

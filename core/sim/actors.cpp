@@ -241,7 +241,8 @@ void world::act(machine& where, node::run_process item) {
     auto end = [this, &where, life, request, code, late] {
         if (where.life == life) script_ends(where, request, late ? -15 : code, late);
     };
-    item.label == "halt_script" && !hangs ? stop_ends(where, item.package, "", wait, end) : after(wait, end);
+    if (item.label == "halt_script" && !hangs) return stop_ends(where, item.package, "", wait, end);
+    after(wait, end);
 }
 
 void world::act(machine& where, node::kill_process item) {
@@ -391,7 +392,8 @@ void world::resource(machine& where, const node::call_plugin& item) {
         if (where.daemon_life == daemon_life) deliver(where, node::plugin_answer{request, outcome, ""});
     };
     const auto part = item.instance.substr(package.size() + 1);
-    stops&& part.find(' ') == std::string::npos ? stop_ends(where, package, part, wait, end) : after(wait, end);
+    if (stops && part.find(' ') == std::string::npos) return stop_ends(where, package, part, wait, end);
+    after(wait, end);
 }
 
 // Without a throw of the dice: what is asked now and then must not change the rest of a seed.

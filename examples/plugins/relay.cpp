@@ -1,5 +1,5 @@
 // A fencing device: each node gets its power through a relay, and a file switches that relay. Linux shows the pins of
-// a board so, for example as /sys/class/gpio/gpio17/value.
+// a board as such files, for example /sys/class/gpio/gpio17/value.
 #include <mainstay/plugin.hpp>
 
 #include <fstream>

@@ -250,6 +250,8 @@ class Network(NetworkCase):
         self.lab.wait("the alarm is over", lambda: said not in alarms())
         self.lab.wait("all links up again", lambda: all(
             link["up"] for n in self.lab.status("node2")["nodes"] for link in n["links"]))
+        self.lab.run("node1", "ip", "link", "set", "eth1", "down")
+        self.lab.wait("the others learn the reason", lambda: "that node said: " in alarms())
         self.assertEqual(self.prober.answered_by(), before)
         self.assertNotIn("fence_requested", self.kinds("node2"))
 

@@ -53,6 +53,9 @@ class TwoNodes(QuorumCase):
         after = self.prober.wait_move(before)
         self.assertEqual(after[0], "node2")
         self.assertIn("tie_broken", self.kinds("node2"))
+        history = self.lab.history("node2")
+        self.assertEqual([entry for entry in history if entry["time"] < history[0]["time"] - 60_000_000], [])
+        self.assertGreater(history[0]["time"], 0)
         self.all_back()     # fence_action cycle brings it back
         self.check_safety()
 

@@ -95,7 +95,7 @@ class Changes(MachinesCase):
                                 "dependency_condition m = UP\nservice_name d\nservice_cmd /bin/sleep 9001\n")
             self.on("node1", "hactl package add m.conf && hactl package add d.conf; sed -i s/9000/9x/ m.conf")
             said = self.refused("node1", "hactl package change m.conf")
-            for words in ("and takes d down", "Nor does m@node2 run", "don't run now: d."):
+            for words in ("and takes d down", "m@node2 does not run either", "don't run now: d."):
                 self.assertIn(words, said)
             self.on("node1", said.split("To go back: ")[1].splitlines()[0])
             self.runs_on("node1", "d")

@@ -27,8 +27,7 @@ std::string link_text(const cluster_event& body) {
     auto who = "heartbeat link " + body.source + " of node " + detail_of(body, "target");
     if (body.severity != "alarm") return who + " works again";
     const auto said = detail_of(body, "said");
-    return who + " is down: no answer comes over it, other links work" +
-           (said.empty() ? "" : ". That node says: " + said);
+    return who + " is down: no answer comes over it, other links work" + (said.empty() ? "" : own_link_fault + said);
 }
 
 std::string arbitrator_text(const cluster_event& body) {

@@ -95,7 +95,8 @@ bool fencing::still_to_fence(const view& now, const cluster::fence_request& requ
     if (!victim->second.fence_asked_by.empty()) return true;
     if (now.links.cut_off() || now.state.is_detached(request.node)) return false;
     if (request.id == 0) return ties_.still_wants(now, request.node);
-    if (is_spared(now, request.node, who_hears(now, request.node, {}))) return false;
+    if (is_spared(now, request.node, who_hears(now, request.node, {})) || is_about_to_return(now, request.node))
+        return false;
     // The node may have come back, ended its packages and left in good order while a slow device was at work.
     return victim->second.status == cluster::node_status::lost && !cluster::has_left(now.state, request.node);
 }

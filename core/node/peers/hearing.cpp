@@ -82,9 +82,11 @@ bool is_spared(const view& now, node_id other, const hearing& heard) {
 }
 
 bool is_about_to_return(const view& now, node_id other) {
-    if (now.is_silent(other) || is_deaf(now, other) || mutated(mutation::fence_what_majority_hears)) return false;
+    if (mutated(mutation::fence_what_majority_hears)) return false;
+    const auto boot = now.state.nodes.at(other).boot;  // with an older one it could not come back
+    if (now.is_silent(other, boot) || is_deaf(now, other)) return false;
     return now.raft.leads() ||
-           now.heard.witnesses_until(now.raft.leader(), other, {}, now.times.member_timeout) >= now.at;
+           now.heard.witnesses_until(now.raft.leader(), other, boot, now.times.member_timeout) >= now.at;
 }
 
 namespace {

@@ -93,9 +93,18 @@ void judge_replaced_service(const cluster::state& now, const package_config& bef
                 " runs without it, when the former service has ended already",
             "two steps: add the script, wait for package_changed in hactl history, then change the service. Or halt "
             "the package first");
+    const bool resets = std::any_of(after.services.begin(), after.services.end(), [&coming](const auto& service) {
+        return service.fail_fast && std::any_of(coming.begin(), coming.end(), [&service](const part& item) {
+                   return item.kind == part_kind::service && item.name == service.name;
+               });
+    });
+    const auto head = "the new command of " + name_of(*successor) + " can't be tried first. If it is wrong, ";
+    if (resets && active_instances(now, before).size() > 1)
+        return checking::add_error(found, after.where, "package_name",
+                                   head + "all nodes that run package " + after.name + " are reset at once",
+                                   "service_fail_fast_enabled no for this change. Put it back when the service runs");
     checking::add_warning(found, after.where, "package_name",
-                          "the new command of " + name_of(*successor) + " can't be tried first. If it is wrong, " +
-                              cost_of_a_mistake(now, before));
+                          head + cost_of_a_mistake(now, before) + (resets ? ". Each failure resets its node" : ""));
 }
 
 void refuse_end_of_subnet_wait(const cluster::state& now, const package_config& before, const package_config& after,

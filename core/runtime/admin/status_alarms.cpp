@@ -40,7 +40,7 @@ public:
             if (is_of_the_absent(subject) || subject.ends_with(" package_down")) continue;
             alarms.push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
                               {"since", item.since.us},
-                              {"text", item.text + either_end(subject) + as_last_heard(subject)}});
+                              {"text", item.text + either_end(subject, item.text) + as_last_heard(subject)}});
             for (const auto& device : state_.config.cluster.stonith)
                 if (cluster::is_wrong_device_alarm(subject, device.name)) alarms.back()["wrong_device"] = device.name;
         }
@@ -110,9 +110,9 @@ private:
     }
 
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
-    [[nodiscard]] const char* either_end(const std::string& alarm) const {
+    [[nodiscard]] const char* either_end(const std::string& alarm, const std::string& text) const {
         const auto end = alarm.find(cluster::link_alarm("", ""));
-        if (end == std::string::npos) return "";
+        if (end == std::string::npos || text.find(cluster::own_link_fault) != std::string::npos) return "";
         if (cluster::nodes_up(state_) < 2)
             return ". That was seen while another node was up, and the fault may have been at its end";
         if (cluster::nodes_up(state_) == 2) return ". With two nodes, the fault may be at either end";

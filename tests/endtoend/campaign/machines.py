@@ -99,8 +99,8 @@ def a_node_is_removed_and_invited_again(site, dice):
         forget_the_cluster(site, node)
         site.wait(f"{node} is removed", lambda: site.status(host) and not site.node_state(node, host))
         yield Due(packages=moved)
-        expired, invitation = invite(site, host), invite(site, host)
-        must_not_join(site, node, expired)
+        superseded, invitation = invite(site, host), invite(site, host)
+        must_not_join(site, node, superseded)
         join(site, node, invitation)
         yield Due()
         # A new node is in no node list of a package.

@@ -178,7 +178,7 @@ TEST_CASE("a dead resource is restarted while an added script hangs") {
     CHECK(lab.told() == "package_changed: external_script /p/a started");
 }
 
-TEST_CASE("a flood of events does not use up the looks that a resource may fail") {
+TEST_CASE("in a flood of events, the failed looks at a resource count only once a second") {
     scripts_lab lab(web_package());
     lab.item.tick(lab.now, lab.out);
     auto fails_a_look_after = [&lab](duration pause) {

@@ -80,9 +80,10 @@ TEST_CASE("a plugin that is not here: file, line, and the nearest that is") {
 
 TEST_CASE("without any plugin everything that needs one is an error, links included") {
     temp_dir empty;
-    auto item = check(good(), empty.path);
+    auto item = check(good() + "package_name web\nip_subnet 10.77.0.0/24\nip_address 10.77.0.100\n", empty.path);
     INFO(all(item));
     CHECK_FALSE(item.ok());
+    CHECK(about(item, "relocatable-ip") != nullptr);
     CHECK(about(item, "heartbeat-udp") != nullptr);
     CHECK(about(item, "stonith-exec") != nullptr);
     CHECK_FALSE(check(good(), empty.path + "/nowhere").ok());
