@@ -33,10 +33,12 @@ std::string who_is_not_reached(const cluster::state& state, const view& seen) {
         if (!state.former_links->reached_by.contains(id)) others.push_back(node.name);
     }
     auto self = state.node_name(seen.self);
-    if (silent.empty()) return "by the new ones not everybody answers " + listed(others);
-    if (silent.size() < expected) return "by the new ones there is no answer from " + listed(silent);
-    if (expected > 1) return "by the new ones " + self + " reaches nobody: look at its addresses first";
-    return "by the new ones " + self + " and " + listed(silent) + " do not hear each other";
+    if (silent.empty()) return "on a link of the new configuration, not everybody answers " + listed(others);
+    if (silent.size() < expected)
+        return "on a link of the new configuration, there is no answer from " + listed(silent);
+    if (expected > 1)
+        return "on a link of the new configuration, " + self + " reaches nobody: look at its addresses first";
+    return "on a link of the new configuration, " + self + " and " + listed(silent) + " do not hear each other";
 }
 
 }  // namespace

@@ -270,6 +270,7 @@ void links::worker::configure(const wanted_links& wanted) {
     const auto& cluster = wanted.configurations.front();
     if (since != wanted.since) reached.clear();
     since = wanted.since;
+    configured_at = boot_now();
     auto in_use = links_in_use(wanted.configurations, name);
     std::map<std::string, std::unique_ptr<link>> had;
     for (auto& item : list) had.emplace(item->text, std::move(item));

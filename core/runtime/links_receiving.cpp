@@ -172,9 +172,8 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
             from.peers[item.sender].pings_since_answer = 0;
             talk.pong_heard(item, sent);
         }
-        auto probed = std::string_view(body).substr(std::min(body.size(), session_bytes + node::send_time_size));
-        if (since && probed == with_time(time_point{duration{static_cast<std::int64_t>(since.value)}}))
-            reached.insert(item.sender);
+        probe_answered(item.sender,
+                       std::string_view(body).substr(std::min(body.size(), session_bytes + node::send_time_size)), now);
     }
 }
 

@@ -223,13 +223,27 @@ void links::worker::ping(time_point now) {
     }
 }
 
-// An answer shows that the other node is there at this very end. The log's entry names what was asked.
+// An answer shows that the other node is there at this very end. The log's entry and the link name what was asked.
 void links::worker::probe(link& on) {
     for (std::size_t i = 0; i < on.names.size(); ++i) {
         if (!on.current[i] || on.names[i] == name || !is_in_audience(on, on.names[i])) continue;
-        auto body = with_time(boot_now()) + with_time(time_point{duration{static_cast<std::int64_t>(since.value)}});
+        auto body = with_time(boot_now()) + name_of_probe(on);
         put(on, static_cast<std::uint32_t>(i), send_kind::log,
             sealing.seal(frame_kind::ping, std::move(body), on.names[i]));
+    }
+}
+
+bytes links::worker::name_of_probe(const link& on) const {
+    return with_time(time_point{duration{static_cast<std::int64_t>(since.value)}}) + on.config.name;
+}
+
+// The answer may come over another link than the probe has taken.
+void links::worker::probe_answered(const std::string& peer, std::string_view probe, time_point now) {
+    if (!since) return;
+    for (auto& on : list) {
+        if (probe != name_of_probe(*on)) continue;
+        on->peers[peer].probed = since;
+        if (loses_no_link_to(peer, now)) reached.insert(peer);
     }
 }
 

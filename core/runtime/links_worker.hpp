@@ -57,6 +57,7 @@ struct peer_record {
     time_point unanswered_since = never;
     std::optional<unsigned> pings_since_answer;  // heard or not; nothing: its present session has not answered yet
     time_point greeted = time_point::min();      // by us, although it is not in the audience
+    log_index probed;                            // its present end has answered a probe for the links of this entry
     loss_window beats;
     session_id session{};  // of the newest datagram over this link ...
     std::uint64_t counter = 0;
@@ -112,7 +113,8 @@ struct links::worker {
     std::string plugin_dir;
     seals sealing;
     std::vector<std::unique_ptr<link>> list;
-    log_index since;                // the links of this entry are new
+    log_index since;  // the links of this entry are new
+    time_point configured_at{};
     std::set<std::string> reached;  // nodes that have answered by them
     duration beat_period{125'000};
     std::optional<std::vector<std::string>> audience{std::in_place};  // see node::publish_beat
@@ -165,6 +167,9 @@ struct links::worker {
     [[nodiscard]] std::vector<std::uint32_t> audience_on(const link& on) const;
     [[nodiscard]] duration longest_round_trip() const;
     time_point tick(link& item, time_point now);
+    [[nodiscard]] bytes name_of_probe(const link& on) const;
+    void probe_answered(const std::string& peer, std::string_view probe, time_point now);
+    [[nodiscard]] bool loses_no_link_to(const std::string& peer, time_point now) const;
     [[nodiscard]] bool is_well_reached(const std::string& peer, time_point now) const;
     void close_if_spare(const link& item, time_point now);
     void open_needed_links(time_point now);

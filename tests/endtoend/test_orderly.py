@@ -428,6 +428,8 @@ class Orderly(Services):
         for i, node in enumerate(self.lab.names, 1):
             for link, fresh in zip(self.lab.links, new):
                 self.lab.run(node, "ip", "address", "add", f"{fresh}.0.{i}/24", "dev", link)
+        self.one_new_link_is_dead(text)
+        self.write_everywhere(text)
         self.lab.apply("node1")
         self.lab.wait("the former links are closed", lambda: any(
             "former ones are closed" in e["text"] for e in self.lab.history("node1")))
@@ -437,6 +439,15 @@ class Orderly(Services):
         # Nothing rests on the old addresses any more; eth0's is the one that web's subnet needs.
         for i, node in enumerate(self.lab.names, 1):
             self.lab.run(node, "ip", "address", "del", f"10.78.0.{i}/24", "dev", "eth1")
+
+    def one_new_link_is_dead(self, text):
+        """A firewall does not know the new network of eth1. eth0 stays as it is."""
+        self.lab.run("node2", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                     "add rule ip t i ip saddr 10.88.0.0/24 drop")
+        self.write_everywhere(text.replace("heartbeat_ip 10.87", "heartbeat_ip 10.77"))
+        self.lab.apply("node1")
+        self.lab.wait("the change is taken back", lambda: "links_taken_back" in self.kinds("node1"))
+        self.lab.run("node2", "nft", "delete table ip t")
 
     def boot_without_new_addresses(self):
         """They were changed on the running cluster, and forgotten in the machines' own files."""
