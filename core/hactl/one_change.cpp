@@ -132,12 +132,15 @@ std::string newest_failure(const json& package) {
                                : text_of(*newest, "node") + ": " + text_of(*newest, "reason");
 }
 
+// A package also counts as running while one of its services starts again.
+bool is_up(const json& package) { return text_of(package, "state") == "running" || is_set(package, "awaits_part"); }
+
 // Most likely they need a package of the change.
 std::string others_that_have_ended(const json& status, const one_change& change, const running_generations& ran) {
     std::string names;
     for (const auto& package : member(status, "packages"))
-        if (const auto name = text_of(package, "name"), state = text_of(package, "state");
-            !is_given(change, package) && ran.contains(name) && state != "running" && state != "detached")
+        if (const auto name = text_of(package, "name"); !is_given(change, package) && ran.contains(name) &&
+                                                        !is_up(package) && text_of(package, "state") != "detached")
             names += (names.empty() ? "" : ", ") + name;
     return names.empty() ? names : ". These ran before the change too, and don't run now: " + names;
 }
@@ -156,13 +159,27 @@ std::string former_text(const context& c, const one_change& change, const runnin
     return text;
 }
 
-// Mainstay does not go back by itself, because the new server may have changed the data already.
-std::string way_back(const context& c, const one_change& change, const std::string& former) {
-    const auto path = run_dir(c) + '/' + change.given.front().name + "-former-" + std::to_string(::getpid()) + ".conf";
-    if (former.empty() || !runtime::write_private_file(path, former)) return {};
-    auto text = ". To go back: hactl package change " + path;
+// The command that enables the packages again after a failure. Empty if it would also undo an earlier `disable`.
+std::string enabling_command(const context& c, const one_change& change) {
+    const auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    for (const auto& package : member(status, "packages"))
+        if (is_given(change, package) && (!is_set(package, "switching") || !member(package, "disabled_on").empty()))
+            return {};
+    std::string text;
     for (const auto& item : change.given) text += " && hactl package enable " + item.name + " --all-nodes";
     return text;
+}
+
+// Mainstay does not go back by itself, because the new server may have changed the data already.
+std::string way_back(const context& c, const one_change& change, const std::string& former,
+                     const std::string& enabling) {
+    const auto path = run_dir(c) + '/' + change.given.front().name + "-former-" + std::to_string(::getpid()) + ".conf";
+    if (former.empty() || !runtime::write_private_file(path, former)) return {};
+    const char* advice =
+        enabling.empty()
+            ? ". Something was disabled before this change, so enable only what a failure has disabled since"
+            : "";
+    return advice + (". To go back: hactl package change " + path) + enabling;
 }
 
 }  // namespace
@@ -171,8 +188,7 @@ running_generations generations_now(const context& c) {
     running_generations all;
     const auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
     for (const auto& package : member(status, "packages"))
-        if (text_of(package, "state") == "running" || is_set(package, "awaits_part"))
-            all[text_of(package, "name")] = number_of(package, "generation").value_or(0);
+        if (is_up(package)) all[text_of(package, "name")] = number_of(package, "generation").value_or(0);
     return all;
 }
 
@@ -261,6 +277,7 @@ exit_code finish_change(const context& c, const one_change& change, const std::s
     if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
     const auto running = change.given.empty() ? running_generations() : generations_now(c);
     const auto former = former_text(c, change, running);
+    const auto enabling = former.empty() ? std::string() : enabling_command(c, change);
     auto applied = apply_change(c, change);
     if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
     const auto& changes = member(*applied, "changes");
@@ -269,7 +286,7 @@ exit_code finish_change(const context& c, const one_change& change, const std::s
     auto failed = change.given.empty() ? std::string() : failed_packages(c, change, waits, running);
     if (waits && !failed.empty()) {
         if (!c.to.json) show_changes(c, *applied);
-        return refuse(c, done + failed + (starts ? way_back(c, change, former) : ""));
+        return refuse(c, done + failed + (starts ? way_back(c, change, former, enabling) : ""));
     }
     (*applied)["text"] = done + failed;
     return show_result(c, applied);

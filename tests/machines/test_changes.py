@@ -88,6 +88,12 @@ class Changes(MachinesCase):
             self.until("node1", "hactl explain c", "is down")
             self.on("node1", said.split("To go back: ")[1].splitlines()[0])
             self.runs_on("node1", "c")
+        with self.subTest("the way back leaves a node disabled that was so before"):
+            self.machines.write("node1", "/root/e.conf", "package_name e\nservice_name e\nservice_cmd /bin/sleep 9002\n")
+            self.on("node1", "hactl package add e.conf && hactl package disable e node2 && "
+                             "printf 'service_name typo\\nservice_cmd /bin/sleep 1x\\n' >>e.conf")
+            said = self.refused("node1", "hactl package change e.conf")
+            self.assertRegex(said, r"To go back: hactl package change \S+\s*$")
         with self.subTest("a typo in a multi-node package that another one needs"):
             self.machines.write("node1", "/root/m.conf", "package_name m\npackage_type multi_node\nservice_name m\n"
                                 "service_cmd /bin/sleep 9000\n")
@@ -95,7 +101,7 @@ class Changes(MachinesCase):
                                 "dependency_condition m = UP\nservice_name d\nservice_cmd /bin/sleep 9001\n")
             self.on("node1", "hactl package add m.conf && hactl package add d.conf; sed -i s/9000/9x/ m.conf")
             said = self.refused("node1", "hactl package change m.conf")
-            for words in ("and takes d down", "m@node2 does not run either", "don't run now: d."):
+            for words in ("and take d down", "m@node2 does not run either", "don't run now: d."):
                 self.assertIn(words, said)
             self.on("node1", said.split("To go back: ")[1].splitlines()[0])
             self.runs_on("node1", "d")

@@ -74,15 +74,26 @@ std::string cost_of_a_mistake(const cluster::state& now, const package_config& p
             dependents.insert(cluster::package_of(name));
     std::string names;
     for (const auto& name : dependents) names += (names.empty() ? "" : ", ") + name;
-    return "package " + package.name + (package.everywhere() ? " fails on all nodes at once" : " fails on each node") +
-           (names.empty() ? "" : ", and takes " + names + " down");
+    return "package " + package.name +
+           (package.everywhere() ? " may fail on all nodes at once" : " may fail on each node") +
+           (names.empty() ? "" : ", and take " + names + " down");
+}
+
+// The package runs without this service, which has not stayed up since it was added. So its successor gets a trial too.
+bool is_done_without(const cluster::state& now, const package_config& package, const part& service) {
+    const auto instances = active_instances(now, package);
+    return std::all_of(instances.begin(), instances.end(), [&](const auto& instance) {
+        const auto failed = cluster::parts_warned_of(now, instance, "service_not_started");
+        return std::count(failed.begin(), failed.end(), name_of(service)) > 0;
+    });
 }
 
 // The former service ends before any new part is tried.
 void judge_replaced_service(const cluster::state& now, const package_config& before, const package_config& after,
                             problems& found) {
     auto is_service = [](const part& item) { return item.kind == part_kind::service; };
-    const auto going = parts_only_in(before, after);
+    auto going = parts_only_in(before, after);
+    std::erase_if(going, [&](const part& item) { return is_done_without(now, before, item); });
     const auto coming = parts_only_in(after, before);
     const auto successor = std::find_if(coming.begin(), coming.end(), is_service);
     if (successor == coming.end() || std::none_of(going.begin(), going.end(), is_service)) return;

@@ -91,7 +91,7 @@ TEST_CASE("a new command of a multi-node package gets the warning too, with the 
     lab.run("agent@n2", small::n2);
     lab.run("front", small::n2);
     CHECK_THAT(said_of("service_cmd /opt/typo\n"),
-               Catch::Contains("agent fails on all nodes at once, and takes front down"));
+               Catch::Contains("agent may fail on all nodes at once, and take front down"));
     CHECK_THAT(said_of("service_cmd /opt/typo\nexternal_script /opt/new\n"), Catch::Contains("two steps"));
     const std::string fails_fast = "service_cmd /opt/typo\nservice_fail_fast_enabled yes\n";
     CHECK_THAT(said_of(fails_fast), Catch::Contains("warning") && Catch::Contains("resets its node"));
@@ -120,7 +120,8 @@ TEST_CASE("a failed part is not replaced while it holds a failback back") {
     CHECK(is_refused("service_name two\nservice_cmd /opt/other\n"));
     CHECK_FALSE(is_refused(""));
     REQUIRE(lab.say(cluster::package_pin{"a", "n1", "test", {}}).accepted);
-    CHECK_FALSE(is_refused("service_name two\nservice_cmd /opt/other\n"));
+    const auto repaired = cluster::parse_canonical(head + "service_name two\nservice_cmd /opt/other\n").value();
+    CHECK(runtime::against_untried_settings(lab.state, repaired).empty());  // nor a warning: it gets a trial too
 }
 
 TEST_CASE("the cluster is not renamed while a package with a check moves") {
