@@ -37,7 +37,7 @@ std::string against_dependency(const state& now, const std::string& instance, co
         // No package may rely on one in maintenance. Two packages in maintenance ignore each other (SG 7.2).
         if (found->second.maintained && maintained) return {};
         if (found->second.maintained && item.up) {
-            why = ", and it is in maintenance";
+            why = ", and " + item.package + " is in maintenance";
             continue;
         }
         if (!item.up && found->second.active() && there)

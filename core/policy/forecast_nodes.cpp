@@ -197,7 +197,8 @@ void forecaster::happens(const pending& item) {
     if (item.what == pending::kind::node_silent) return silent(item.node);
     if (item.what == pending::kind::lease_over) {
         if (cut_off_.erase(item.node) > 0)
-            tell("the lease of node " + state_.node_name(item.node) + " ends: it halts what it runs, or resets itself",
+            tell("the lease of node " + state_.node_name(item.node) + " ends: it halts what it runs, or resets itself" +
+                     or_later_by_former_lease(),
                  "lease_ended", "alarm", item.node);
         return;
     }
@@ -292,6 +293,14 @@ void forecaster::ends(const std::string& package, report as_it_should) {
 }
 
 // ---- hearing, votes and leaders ----
+
+// A node keeps a lease that it got before the lease was made shorter. Only that node knows when it ends.
+std::string forecaster::or_later_by_former_lease() const {
+    const auto age = from_.now - from_.times_since.value_or(from_.now);
+    const auto more = std::chrono::ceil<std::chrono::seconds>(state_.longest(times_).lease - age - times_.lease);
+    if (more.count() <= 0) return {};
+    return ". That may be up to " + std::to_string(more.count()) + " s later, because the lease was once longer";
+}
 
 void forecaster::set_lost_for_sure(node_id node, time_point acknowledged) {
     auto age = acknowledged - from_.times_since.value_or(acknowledged);
@@ -426,7 +435,7 @@ void forecaster::no_quorum(std::size_t here) {
     stopped_ = true;
     // Detached packages need no lease (SG 7.4).
     tell(std::string("the leases end: what still runs is ") + (halts ? "halted" : "ended by a reset of its node") +
-             (state_.detached.empty() ? "" : "; detached packages run on"),
+             (state_.detached.empty() ? "" : "; detached packages run on") + or_later_by_former_lease(),
          "lease_ended", "alarm");
     queue_.clear();
 }

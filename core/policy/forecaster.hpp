@@ -83,6 +83,7 @@ private:
     }
     void no_quorum(std::size_t here);
     void lead(node_id node);
+    [[nodiscard]] std::string or_later_by_former_lease() const;
     void set_lost_for_sure(node_id node, time_point acknowledged);
 
     // ---- forecast_faults.cpp: the faults ----

@@ -16,6 +16,14 @@ namespace mainstay::policy {
 
 namespace {
 
+// The repair is often one of the needed package.
+std::string lacking_need(const plan& made, const package_config& package) {
+    for (const auto& link : package.dependencies)
+        if (const auto* needed = made.find(link.package); link.up && needed != nullptr && !needed->where)
+            return ", and neither has " + link.package + ", which it needs";
+    return {};
+}
+
 // The reasons that hold on any node. `item` is the package when it is down.
 std::string why_start_may_fail(const cluster::state& state, const std::string& name,
                                const cluster::package_state& item) {
@@ -155,7 +163,7 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
     const plan made(after);
     for (const auto& name : moving) {
         const auto* item = made.find(name);
-        if (item != nullptr && !item->where) return name + " has nowhere to go";
+        if (item != nullptr && !item->where) return name + " has nowhere to go" + lacking_need(made, *item->config);
         if (auto why = item == nullptr ? "" : why_not_there(made, *item); !why.empty()) return why;
     }
     for (const auto& name : under_way) {

@@ -17,6 +17,14 @@ bool is_complaint(std::string line) {
     return std::any_of(words.begin(), words.end(), [&line](auto word) { return line.find(word) != std::string::npos; });
 }
 
+// The guard keeps only the end of an output, so a line may also begin in the middle of a UTF-8 character.
+std::string whole_characters(std::string_view line, std::size_t bytes_max) {
+    auto is_inside = [&line](std::size_t at) { return at < line.size() && (line[at] & 0xc0) == 0x80; };
+    for (int i = 0; i < 3 && is_inside(0); ++i) line.remove_prefix(1);
+    for (int i = 0; i < 3 && is_inside(bytes_max); ++i) --bytes_max;
+    return std::string(line.substr(0, bytes_max));
+}
+
 }  // namespace
 
 std::string last_line(const std::string& text) {
@@ -27,7 +35,7 @@ std::string last_line(const std::string& text) {
         if (end == std::string::npos) return last;
         auto begin = rest.find_last_of('\n', end);
         auto from = begin == std::string::npos ? 0 : begin + 1;
-        auto line = rest.substr(from, std::min(end - from + 1, shown_max));
+        auto line = whole_characters(std::string_view(rest).substr(from, end - from + 1), shown_max);
         // "Try 'sleep --help' for more information." comes after what was wrong.
         if (!line.starts_with("Try ") || line.find("--help") == std::string::npos) return line;
         if (last.empty()) last = line;

@@ -156,7 +156,7 @@ TEST_CASE("nothing that runs may need it, and nothing that needs it may start") 
     lab.say(cluster::package_halt_asked{"app"});
     lab.report("app", report::halted);
     REQUIRE(lab.on().accepted);
-    CHECK(has(refusal(lab.say(cluster::package_start_asked{"app", "n1"})), "it is in maintenance"));
+    CHECK(has(refusal(lab.say(cluster::package_start_asked{"app", "n1"})), "is in maintenance"));
     // Both in maintenance: their relation is ignored, until one leaves.
     REQUIRE(lab.say(cluster::package_maintenance{"app", "n1", true, "", {}}).accepted);
     CHECK(lab.say(cluster::package_start_asked{"app", ""}).accepted);

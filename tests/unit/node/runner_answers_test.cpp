@@ -1,4 +1,5 @@
 // A service runs when it answers: its ready command and its checks.
+#include "node/packages/exit_text.hpp"
 #include "runner_lab.hpp"
 
 using namespace mainstay;
@@ -531,4 +532,10 @@ TEST_CASE("a second change in the middle of a trial begins it again at once") {
         const auto asked = lab.pass(0);
         CHECK(std::count(asked.begin(), asked.end(), "run check:s") == 1);
     }
+}
+
+TEST_CASE("an output is not cut in the middle of a character") {
+    std::string euros;
+    for (int i = 0; i < 100; ++i) euros += "€";
+    CHECK(last_line(euros.substr(1)) == euros.substr(0, 159));
 }

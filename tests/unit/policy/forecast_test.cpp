@@ -181,6 +181,10 @@ TEST_CASE("without a quorum nobody decides, and the leases end what runs") {
     CHECK(seen.stopped == "no quorum: 1 of 2 voters are left, and nothing breaks the tie");
     CHECK_FALSE(package(seen, "web").after);
     CHECK(package(seen, "web").reason == seen.stopped);
+    CHECK(timeline(seen).find("once longer") == std::string::npos);
+    lab.state.lease_max = lab.state.times().lease + 28 * second;
+    CHECK_THAT(timeline(lab.see({policy::node_fails{n2}})), Catch::Contains("may be up to 28 s later"));
+    lab.state.lease_max = {};
     // Three voters without a tie-break stay three: the second loss is one too many.
     lab.from.voters = lab.voters({n1, n2, n3}, consensus::tie_break::none);
     CHECK(lab.see({policy::node_fails{n3}}).stopped.empty());

@@ -113,6 +113,14 @@ TEST_CASE("a link is down for one node: the other link must hold") {
           std::string::npos);
 }
 
+TEST_CASE("a package that has nowhere to go names the one that it needs") {
+    situation s(text(two_strips) + "package_name app\ndependency_name d\ndependency_condition web = UP\n");
+    s.lab.run("app", n1);
+    REQUIRE(s.lab.say(cluster::package_switching{"app", "", true}).accepted);
+    REQUIRE(s.lab.say(cluster::package_switching{"web", "n2", false}).accepted);
+    CHECK_THAT(s.told(), Catch::StartsWith("n1: app has nowhere to go, and neither has web, which it needs"));
+}
+
 TEST_CASE("a package that has nowhere to go, or whose node can't be proven dead") {
     situation s(text(two_strips));
     CHECK(s.lab.say(cluster::package_switching{"web", "n2", false}, "alice@n1").accepted);
