@@ -10,7 +10,6 @@
 #include <thread>
 #include <utility>
 
-#include "cluster/state.hpp"
 #include "hactl/fields.hpp"
 #include "model/parts.hpp"
 #include "model/syntax/print.hpp"
@@ -72,7 +71,8 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
     if (records && whole) (void)runtime::finish_following(c.given.state_dir);
 }
 
-using cluster::package_of;
+// "agent" for the instance "agent@node1".
+std::string without_node(const std::string& instance) { return instance.substr(0, instance.find('@')); }
 
 // These are the words of cluster::effects_on_packages().
 bool starts_a_part(const json& change) {
@@ -100,7 +100,7 @@ bool is_new_service(const one_change& change, const std::string& package, const 
 }
 
 bool is_given(const one_change& change, const json& package) {
-    const auto name = package_of(text_of(package, "name"));
+    const auto name = without_node(text_of(package, "name"));
     return std::any_of(change.given.begin(), change.given.end(),
                        [&name](const auto& item) { return item.name == name; });
 }
@@ -151,7 +151,7 @@ std::string former_text(const context& c, const one_change& change, const runnin
     const auto& dir = c.around.config_dir;
     const auto chapters = as_written(change.before, runtime::read_own_files(dir), dir);
     for (const auto& own : change.given) {
-        auto is_of_it = [&own](const auto& item) { return package_of(item.first) == own.name; };
+        auto is_of_it = [&own](const auto& item) { return without_node(item.first) == own.name; };
         if (std::none_of(running.begin(), running.end(), is_of_it)) return {};
         for (const auto& item : chapters)
             if (item.name == own.name) text += item.text + (item.text.ends_with('\n') ? "" : "\n");
@@ -201,7 +201,7 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
     std::set<std::string> explained;
     for (const auto& package : member(*status, "packages")) {
         auto instance = text_of(package, "name");
-        auto name = package_of(instance);
+        auto name = without_node(instance);
         if (!is_given(change, package)) continue;
         auto state = text_of(package, "state");
         auto ran = starts_parts ? generations.find(instance) : generations.end();

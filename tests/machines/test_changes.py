@@ -89,7 +89,7 @@ class Changes(MachinesCase):
             self.on("node1", said.split("To go back: ")[1].splitlines()[0])
             self.runs_on("node1", "c")
         with self.subTest("the way back leaves a node disabled that was so before"):
-            self.machines.write("node1", "/root/e.conf", "package_name e\nservice_name e\nservice_cmd /bin/sleep 9002\n")
+            self.machines.write("node1", "/root/e.conf", "package_name e\nservice_name e\nservice_cmd /bin/sleep 902\n")
             self.on("node1", "hactl package add e.conf && hactl package disable e node2 && "
                              "printf 'service_name typo\\nservice_cmd /bin/sleep 1x\\n' >>e.conf")
             said = self.refused("node1", "hactl package change e.conf")
