@@ -177,7 +177,7 @@ std::string way_back(const context& c, const one_change& change, const std::stri
     if (former.empty() || !runtime::write_private_file(path, former)) return {};
     const char* advice =
         enabling.empty()
-            ? ". Something was disabled before this change, so enable only what a failure has disabled since"
+            ? ". The way back enables nothing, because the package was disabled somewhere before this change"
             : "";
     return advice + (". To go back: hactl package change " + path) + enabling;
 }

@@ -268,9 +268,11 @@ std::string text_of(const cluster_config& cluster, const link_in_use& item) {
 // What goes is closed before anything is opened: a new link may need the address and port of a former one.
 void links::worker::configure(const wanted_links& wanted) {
     const auto& cluster = wanted.configurations.front();
-    if (since != wanted.since) reached.clear();
+    if (since != wanted.since) {
+        reached.clear();
+        probes_began = boot_now();
+    }
     since = wanted.since;
-    configured_at = boot_now();
     auto in_use = links_in_use(wanted.configurations, name);
     std::map<std::string, std::unique_ptr<link>> had;
     for (auto& item : list) had.emplace(item->text, std::move(item));

@@ -55,8 +55,8 @@ bool links::worker::comes_only_by_new_links(const std::string& peer, time_point 
     return comes_by(true) && !comes_by(false);
 }
 
-// A link that works must not be replaced by one that does not, even if another link stays. A former link was opened
-// anew with the change, so it gets a moment to show that it works.
+// A link that works must not be replaced by one that does not, even if another link stays. A former link may have been
+// opened anew with the change, so it gets a moment to show that it works.
 bool links::worker::loses_no_link_to(const std::string& peer, time_point now) const {
     int changed = 0;
     int answering = 0;
@@ -68,13 +68,13 @@ bool links::worker::loses_no_link_to(const std::string& peer, time_point now) co
         const bool has_former_end = current < std::ssize(ends);
         const bool is_heard = has_brought(*on, peer, now);
         if (has_former_end) moment = std::max(moment, 2 * on->beat_period);
-        if (has_former_end && is_heard) ++going;
+        if (has_former_end && is_heard && (on->slow || on->peers.at(peer).has_answered_lately())) ++going;
         if (current == 0 || !(on->is_new || has_former_end)) continue;
         ++changed;
         // On a slow line a probe may be dropped for the log.
         if (is_heard && (on->slow || on->peers.at(peer).probed == since)) ++answering;
     }
-    return answering == changed || (now >= configured_at + moment && answering >= going);
+    return answering == changed || (now >= probes_began + moment && answering >= going);
 }
 
 // Faults of our own links are reported at once, or this node would think that the others are dead (D5).

@@ -64,6 +64,7 @@ struct peer_record {
 
     // The answer to the newest ping may still be on its way.
     [[nodiscard]] bool works_both_ways() const { return pings_since_answer && *pings_since_answer <= 1; }
+    [[nodiscard]] bool has_answered_lately() const { return pings_since_answer && unanswered <= 5; }
     [[nodiscard]] bool gives_no_answer(time_point now) const {
         return unanswered > 5 && now - unanswered_since > duration{10'000'000};
     }
@@ -114,7 +115,7 @@ struct links::worker {
     seals sealing;
     std::vector<std::unique_ptr<link>> list;
     log_index since;  // the links of this entry are new
-    time_point configured_at{};
+    time_point probes_began{};
     std::set<std::string> reached;  // nodes that have answered by them
     duration beat_period{125'000};
     std::optional<std::vector<std::string>> audience{std::in_place};  // see node::publish_beat

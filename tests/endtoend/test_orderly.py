@@ -429,10 +429,7 @@ class Orderly(Services):
             for link, fresh in zip(self.lab.links, new):
                 self.lab.run(node, "ip", "address", "add", f"{fresh}.0.{i}/24", "dev", link)
         self.one_new_link_is_dead(text)
-        self.write_everywhere(text)
-        self.lab.apply("node1")
-        self.lab.wait("the former links are closed", lambda: any(
-            "former ones are closed" in e["text"] for e in self.lab.history("node1")))
+        self.change_links(text)
         for node in self.lab.names:
             self.lab.wait(f"{node} has the new links alone", lambda node=node: set(self.lab.links) == {
                 link["name"] for n in self.lab.status(node)["nodes"] for link in n["links"]})
@@ -447,7 +444,19 @@ class Orderly(Services):
         self.write_everywhere(text.replace("heartbeat_ip 10.87", "heartbeat_ip 10.77"))
         self.lab.apply("node1")
         self.lab.wait("the change is taken back", lambda: "links_taken_back" in self.kinds("node1"))
+        # Nothing is lost if the former link is dead too.
+        self.lab.run("node2", "nft", "add rule ip t i ip saddr 10.78.0.0/24 drop")
+        self.lab.wait("eth1 is down", lambda: "link eth1 of node node2 is down" in str(self.lab.status("node1")))
+        self.change_links(text.replace("heartbeat_ip 10.87", "heartbeat_ip 10.77"))
         self.lab.run("node2", "nft", "delete table ip t")
+
+    def change_links(self, text):
+        def closings():
+            return sum("former ones are closed" in e["text"] for e in self.lab.history("node1"))
+        before = closings()
+        self.write_everywhere(text)
+        self.lab.apply("node1")
+        self.lab.wait("the former links are closed", lambda: closings() > before)
 
     def boot_without_new_addresses(self):
         """They were changed on the running cluster, and forgotten in the machines' own files."""

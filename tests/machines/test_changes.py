@@ -94,6 +94,8 @@ class Changes(MachinesCase):
                              "printf 'service_name typo\\nservice_cmd /bin/sleep 1x\\n' >>e.conf")
             said = self.refused("node1", "hactl package change e.conf")
             self.assertRegex(said, r"To go back: hactl package change \S+\s*$")
+            self.on("node1", said.split("To go back: ")[1])
+            self.assertIn("disabled", self.on("node1", "hactl explain e"))
         with self.subTest("a typo in a multi-node package that another one needs"):
             self.machines.write("node1", "/root/m.conf", "package_name m\npackage_type multi_node\nservice_name m\n"
                                 "service_cmd /bin/sleep 9000\n")

@@ -84,7 +84,7 @@ bool is_spared(const view& now, node_id other, const hearing& heard) {
 bool is_about_to_return(const view& now, node_id other) {
     if (mutated(mutation::fence_what_majority_hears)) return false;
     const auto boot = now.state.nodes.at(other).boot;  // with an older one it could not come back
-    if (now.is_silent(other, boot) || is_deaf(now, other)) return false;
+    if (now.is_silent(other, boot) || !hears_us(now, other) || is_deaf(now, other)) return false;
     return now.raft.leads() ||
            now.heard.witnesses_until(now.raft.leader(), other, boot, now.times.member_timeout) >= now.at;
 }

@@ -21,7 +21,7 @@ inline constexpr duration ports_differ{10'000'000};
 [[nodiscard]] bool hears_us(const view& now, node_id other);
 // Invariant 5: such a node is not switched off.
 [[nodiscard]] bool is_spared(const view& now, node_id other, const hearing& heard);
-// This node and the leader hear `other`, so the leader is about to write down that it is back.
+// This node and the leader hear `other`, and it hears this node. So the leader is about to write down that it is back.
 [[nodiscard]] bool is_about_to_return(const view& now, node_id other);
 // Since when this node has heard a majority of the voters without a break; min() if it does not now.
 [[nodiscard]] time_point together_since(const view& now);

@@ -66,7 +66,7 @@ std::string untried_script(const cluster::state& now, const package_config& befo
     return {};
 }
 
-// "package a fails on each node, and takes b, c down"
+// "package a may fail on each node, and take b, c down"
 std::string cost_of_a_mistake(const cluster::state& now, const package_config& package) {
     std::set<std::string> dependents;
     for (const auto& instance : active_instances(now, package))
@@ -80,7 +80,7 @@ std::string cost_of_a_mistake(const cluster::state& now, const package_config& p
 }
 
 // The package runs without this service, which has not stayed up since it was added. So its successor gets a trial too.
-bool is_done_without(const cluster::state& now, const package_config& package, const part& service) {
+bool has_failed_its_trial(const cluster::state& now, const package_config& package, const part& service) {
     const auto instances = active_instances(now, package);
     return std::all_of(instances.begin(), instances.end(), [&](const auto& instance) {
         const auto failed = cluster::parts_warned_of(now, instance, "service_not_started");
@@ -93,7 +93,7 @@ void judge_replaced_service(const cluster::state& now, const package_config& bef
                             problems& found) {
     auto is_service = [](const part& item) { return item.kind == part_kind::service; };
     auto going = parts_only_in(before, after);
-    std::erase_if(going, [&](const part& item) { return is_done_without(now, before, item); });
+    std::erase_if(going, [&](const part& item) { return has_failed_its_trial(now, before, item); });
     const auto coming = parts_only_in(after, before);
     const auto successor = std::find_if(coming.begin(), coming.end(), is_service);
     if (successor == coming.end() || std::none_of(going.begin(), going.end(), is_service)) return;
@@ -105,7 +105,8 @@ void judge_replaced_service(const cluster::state& now, const package_config& bef
             "two steps: add the script, wait for package_changed in hactl history, then change the service. Or halt "
             "the package first");
     const bool resets = std::any_of(after.services.begin(), after.services.end(), [&coming](const auto& service) {
-        return service.fail_fast && std::any_of(coming.begin(), coming.end(), [&service](const part& item) {
+        return service.fail_fast && service.restart_max &&
+               std::any_of(coming.begin(), coming.end(), [&service](const part& item) {
                    return item.kind == part_kind::service && item.name == service.name;
                });
     });
