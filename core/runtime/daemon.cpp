@@ -139,6 +139,7 @@ public:
     }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
         auto all = machine_->boot_troubles();
+        if (!machine_->fencing_trouble().empty()) all.push_back(machine_->fencing_trouble());
         if (machine_->is_service_disabled())
             all.emplace_back(
                 "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "
@@ -164,7 +165,7 @@ public:
                    ", so this node could not come back after a restart of its "
                    "service: hostnamectl set-hostname " +
                    options_.node;
-        if (!machine_->plugin_or_store_trouble().empty()) return machine_->plugin_or_store_trouble();
+        if (auto trouble = machine_->plugin_or_store_trouble(); !trouble.empty()) return trouble;
         const auto lost = store_->look().lost;
         if (lost.empty()) return machine_->key_trouble();
         const auto& sets = node_->log().active();

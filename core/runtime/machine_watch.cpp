@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <utility>
 
@@ -61,6 +62,30 @@ std::string against_link_plugins(const cluster_config& cluster, const options& p
     return {};
 }
 
+// A fence starts a new process. The one that asks the device for its status may still have the plugin.
+std::string against_fencing_plugins(const cluster_config& cluster, const options& places) {
+    for (const auto& device : cluster.stonith) {
+        const auto file = places.plugin_dir + '/' + device.plugin + ".so";
+        if (auto why = plugin::file_problem(file); !why.empty())
+            return fmt::format("this node could not use fencing device {}: {}: {}", device.name, file, why);
+    }
+    return {};
+}
+
+std::string against_plugins_or_store(const cluster_config& cluster, const options& places) {
+    auto trouble = against_link_plugins(cluster, places);
+    return trouble.empty() ? against_store_owner(places.state_dir) : trouble;
+}
+
+// It changes with the rights of these directories and of those above, and when a plugin is replaced.
+std::int64_t change_time_of_folders(const options& places) {
+    std::int64_t newest = 0;
+    for (std::filesystem::path folder : {places.plugin_dir, places.state_dir})
+        for (; folder.has_relative_path(); folder = folder.parent_path())
+            newest = std::max(newest, change_time_of(folder));
+    return newest;
+}
+
 }  // namespace
 
 machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge around)
@@ -87,11 +112,13 @@ void machine_watch::look() {
     auto found = std::make_shared<service_files>();
     auto read = [found, places = places_, key = around_.key_in_use(), cluster = around_.core().state().config.cluster] {
         auto key_file = places.config_dir + "/key";
-        *found = {key, change_time_of(key_file), against_key_file(key_file, key),
+        *found = {key,
+                  change_time_of(key_file),
+                  against_key_file(key_file, key),
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
-                  against_link_plugins(cluster, places)};
-        if (found->plugin_or_store_trouble.empty())
-            found->plugin_or_store_trouble = against_store_owner(places.state_dir);
+                  change_time_of_folders(places),
+                  against_plugins_or_store(cluster, places),
+                  against_fencing_plugins(cluster, places)};
     };
     (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
 }
@@ -128,6 +155,12 @@ std::string machine_watch::key_trouble() const {
     auto file = places_.config_dir + "/key";
     bool is_known = files_.key_in_use == around_.key_in_use() && files_.key_changed == change_time_of(file);
     return is_known ? files_.key_trouble : against_key_file(file, around_.key_in_use());
+}
+
+// The same holds for the plugins and the store.
+std::string machine_watch::plugin_or_store_trouble() const {
+    if (files_.folders_changed == change_time_of_folders(places_)) return files_.plugin_or_store_trouble;
+    return against_plugins_or_store(around_.core().state().config.cluster, places_);
 }
 
 void machine_watch::look_at_programs_now() {

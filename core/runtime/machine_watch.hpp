@@ -46,7 +46,8 @@ public:
     // True when it is the answer to one of this class's calls.
     bool answered(const node::plugin_answer& item);
     [[nodiscard]] std::string key_trouble() const;
-    [[nodiscard]] const std::string& plugin_or_store_trouble() const { return files_.plugin_or_store_trouble; }
+    [[nodiscard]] std::string plugin_or_store_trouble() const;
+    [[nodiscard]] const std::string& fencing_trouble() const { return files_.fencing_trouble; }
     [[nodiscard]] const std::vector<std::string>& boot_troubles() const { return at_boot_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
 
@@ -57,7 +58,9 @@ private:
         std::int64_t key_changed = 0;
         std::string key_trouble;
         bool service_disabled = false;
+        std::int64_t folders_changed = 0;
         std::string plugin_or_store_trouble;
+        std::string fencing_trouble;
     };
 
     [[nodiscard]] std::set<std::string> packages_begun() const;

@@ -190,6 +190,13 @@ class Service(MachinesCase):
             self.until("node1", "hactl status", "2/2 nodes")
         self.assertNotRegex(self.on("node1", "hactl history"), "fence|detach")
 
+    def test_the_rights_of_the_plugins_change_just_before_a_reload(self):
+        self.form_as_the_readme_says()
+        self.refused("node1", "chmod o+w /usr/lib/mainstay; systemctl reload mainstay")
+        self.assertNotIn("detached", self.on("node2", "hactl status"))
+        self.on("node1", "chmod o-w /usr/lib/mainstay; chown nobody /usr/lib/mainstay/plugins/stonith-ipmi.so")
+        self.until("node1", "hactl status --check", "could not use fencing device")
+
     def test_new_links_together_with_a_much_shorter_timeout(self):
         self.form_as_the_readme_says()
         for lines in ("member_timeout 300s", "member_timeout 1s\\nheartbeat_port 406"):
