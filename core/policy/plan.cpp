@@ -448,13 +448,17 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
                       !std::all_of(item.list.begin(), item.list.end(), is_reached);
     auto gets_log = [this](node_id node) { return !cluster::gets_no_log(*state_, node); };
     bool any_stalled = !std::all_of(item.list.begin(), item.list.end(), gets_log);
-    if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled) return item.list;
+    // The package itself tries a node that is unfit, and goes on if it fails. But it would not leave for a follower.
+    auto suits_followers = [&](node_id node) { return unfit_follower(*state_, item.name, node).empty(); };
+    bool any_unfit = !item.dependents.empty() && !std::all_of(item.list.begin(), item.list.end(), suits_followers);
+    if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled && !any_unfit) return item.list;
     sorted = item.list;
     if (site != 0)
         std::stable_partition(sorted.begin(), sorted.end(), [&](node_id node) { return layout_->site(node) == site; });
     if (item.balances)
         std::stable_sort(sorted.begin(), sorted.end(),
                          [&](auto a, auto b) { return packages_on(a, index) < packages_on(b, index); });
+    if (any_unfit) std::stable_partition(sorted.begin(), sorted.end(), suits_followers);
     std::stable_partition(sorted.begin(), sorted.end(), [this](node_id node) { return !weak(node); });
     if (any_silent) std::stable_partition(sorted.begin(), sorted.end(), is_reached);
     if (any_stalled) std::stable_partition(sorted.begin(), sorted.end(), gets_log);

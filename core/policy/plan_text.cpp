@@ -7,6 +7,7 @@
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/plan.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -71,6 +72,8 @@ std::string plan::by_list_text(const subject& item) const {
             better += "; " + state_->node_name(node) + ": link " + link + " is down";
         if (auto other = cluster::partner_without_subnet(*state_, *item.config, node); !other.empty())
             better += "; " + state_->node_name(node) + ": a subnet of " + other + " is down";
+        if (auto other = unfit_follower(*state_, item.name(), node); !other.empty())
+            better += "; " + state_->node_name(node) + ": unfit for " + other;
     }
     if (item.of->balances) return "fewest packages of the nodes of its list (min_package_node)" + better;
     if (item.site == 0 && item.now->wish.avoid)

@@ -173,7 +173,7 @@ bool examiner::feeds_something(const std::string& source) const {
 std::string examiner::why_not_with(const std::set<node_id>& left) const {
     if (left.empty()) return "no node would be left";
     if (std::all_of(left.begin(), left.end(), [this](node_id id) { return cluster::is_shutting_down(state_, id); }))
-        return "the other nodes are being stopped";
+        return "the service of the other nodes is stopped, or is stopping";
     auto why = why_no_quorum(left);
     if (why.empty()) why = why_a_lease_ends(left);
     return why.empty() ? why_packages_stay(left) : why;

@@ -217,6 +217,13 @@ bool examiner::has_another_node(const plan& made, const subject& item) const {
 // The plan gives the package a node. This says why it might not serve there all the same.
 std::string examiner::why_not_there(const plan& made, const subject& item) const {
     auto head = item.name() + " would go to " + state_.node_name(item.where);
+    // The plan has passed over the nodes that are unfit. But the cluster tries them, and the alarm may be out of date.
+    for (const auto& tried : item.of->dependents.empty() ? std::span<const refusal>() : made.refused(item))
+        if (tried.node != item.now->owner && cluster::is_unfit(state_, item.name(), tried.node) &&
+            now_.present.contains(tried.node) && !state_.packages.at(item.name()).node_off.contains(tried.node))
+            if (auto other = stranded_follower(state_, item.name(), tried.node); !other.empty())
+                return item.name() + " would try " + state_.node_name(tried.node) + " first, where " + other +
+                       " could not follow";
     if (auto link = cluster::doubtful_link_of(state_, *item.config, item.where); !link.empty())
         return head + ", where heartbeat link " + link + " in the network of its clients is down";
     if (cluster::has_failed_start(state_, item.name(), item.where) && !has_another_node(made, item))

@@ -132,6 +132,8 @@ private:
             const bool is_up = node.status == node_status::up;
             if (!is_up && alarm.ends_with(cluster::stray_alarm("", node.name)))
                 return cluster::stray_as_last_heard(node.name);
+            if (is_up && alarm.ends_with(cluster::stray_alarm("", node.name)))
+                return ". The node sees a repair within 30 s";
             if (is_up && alarm == cluster::subject_of(cluster::alarm_kind::fence_failed, node.name))
                 return " (That was the last try. After a repair, test it again: hactl node fence " + node.name + ")";
         }

@@ -247,6 +247,17 @@ TEST_CASE("without a device the lease and the watchdog are waited for, to the mi
     CHECK(timeline(seen).find("ASSUMED") != std::string::npos);
 }
 
+TEST_CASE("a start that is only expected to fail may strand the package that needs it") {
+    forecast_lab lab(configuration_text() + "package_name app\ndependency_name d\ndependency_condition db = UP\n");
+    lab.run("db", n1);
+    lab.run("app", n1);
+    REQUIRE(lab.say(cluster::package_switching{"app", "", true}).accepted);
+    REQUIRE(lab.say(cluster::package_switching{"app", "n2", false}).accepted);
+    lab.state.alarms["db program_missing n2"].text = "it is masked";
+    CHECK_THAT(timeline(lab.see({command(cluster::node_admin{"n1", false})})),
+               Catch::Contains("start of app may fail, because db may stay on n2"));
+}
+
 TEST_CASE("on battery: what time alone brings is waited for") {
     forecast_lab lab;
     lab.run("web", n1);

@@ -189,7 +189,7 @@ TEST_CASE("a node that is being stopped stands in for nobody") {
     s.lab.state.packages.at("web").phase = cluster::package_phase::halting;
     CHECK(s.told().find("n1 ok\nn2: web has nowhere to go\nn3 ok\n") == 0);
     s.gone(n3);
-    CHECK(s.told().find("n2: the other nodes are being stopped\n") != std::string::npos);
+    CHECK(s.told().find("n2: the service of the other nodes is stopped, or is stopping\n") != std::string::npos);
 }
 
 TEST_CASE("a package that may not fail over once more would stay down") {
@@ -429,6 +429,23 @@ TEST_CASE("a standby that lacks a program of the package is no protection") {
     situation s(text(two_strips));
     s.lab.state.alarms["web program_missing n2"].text = "nginx.service is masked";
     CHECK(s.told().starts_with("n1: "));
+}
+
+TEST_CASE("a needed package avoids a node that is unfit for its follower, and no alarm makes a promise") {
+    situation s(text(two_strips) +
+                "  node_name n3\npackage_name app\ndependency_name d\ndependency_condition web = UP\n");
+    s.lab.run("app", n1);
+    REQUIRE(s.lab.say(cluster::package_switching{"app", "", true}).accepted);
+    auto& alarms = s.lab.state.alarms;
+    CHECK(policy::next_node(s.lab.state, "web") == n2);
+    alarms["app program_missing n2"].text = "/bin/app is missing";
+    CHECK(policy::next_node(s.lab.state, "web") == n3);
+    CHECK(s.told().starts_with("n1 ok"));
+    alarms.clear();
+    REQUIRE(s.lab.say(cluster::package_switching{"app", "n2", false}).accepted);
+    CHECK(s.told().starts_with("n1: app has nowhere to go"));
+    alarms["web program_missing n2"].text = "nginx.service is masked";
+    CHECK(s.told().starts_with("n1: web would try n2 first, where app could not follow"));
 }
 
 TEST_CASE("a unit that lacks only a part still takes the place of a less important package") {
