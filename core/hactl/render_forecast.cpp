@@ -85,7 +85,8 @@ std::string render_forecast(const json& forecast, const console& to) {
     for (const auto& change : member(forecast, "changes"))
         if (change.is_string()) out += "would change  " + change.get<std::string>() + '\n';
     if (!out.empty()) out += '\n';
-    out += timeline(forecast, to) + packages(forecast, to);
+    out += is_set(forecast, "changed", true) ? timeline(forecast, to) : "This configuration is in force already.\n";
+    out += packages(forecast, to);
     if (auto doubts = doubts_in(forecast); !doubts.empty())
         out += '\n' + to.paint(doubts + "The table assumes that the start works.", tone::warn) + '\n';
     if (auto why = text_of(forecast, "relays"); !why.empty())

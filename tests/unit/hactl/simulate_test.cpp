@@ -53,6 +53,9 @@ TEST_CASE("a forecast reads as a timeline, then a table, then what ends nowhere"
           "\n"
           "Nothing was changed. plan-id 412-9f3a77c01b2e-51d2\n");
     CHECK(render_forecast(json::object(), plain).empty());
+    auto same = json::parse(foreseen);
+    same.update({{"changed", false}, {"changes", json::array()}});
+    CHECK(render_forecast(same, plain).starts_with("This configuration is in force already.\n\nPACKAGE"));
 }
 
 TEST_CASE("simulate: what happens, in the order of the command line") {
