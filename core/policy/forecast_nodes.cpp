@@ -126,8 +126,8 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
              " in their network is down there");
     // The forecast lets this start fail. If the alarm is out of date, the package stays there.
     if (auto other = cluster::is_unfit(state_, name, node) ? stranded_follower(state_, name, node) : ""; !other.empty())
-        warn("start of " + other + " may fail, because " + name + " may stay on " + state_.node_name(node) +
-             ", where it can't follow");
+        warn("package " + other + " may stay down, because " + name + " may stay on " + state_.node_name(node) +
+             ", where " + other + " can't run");
     if (!copy_of_service_on(state_, name, node).empty())
         warn("start of " + there + " makes a second copy of a service that runs there outside of the cluster");
     if (may_find_mount_point_busy(state_, name, node) && !cluster::is_unfit(state_, name, node))

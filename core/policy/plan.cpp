@@ -1,6 +1,7 @@
 #include "policy/plan.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "base/assert.hpp"
@@ -436,6 +437,30 @@ std::size_t plan::packages_on(node_id node, std::size_t except) const {
     return count - ((item.settled ? item.where : item.here) == node ? 1 : 0);
 }
 
+std::vector<node_id> plan::unfit_for_followers(const unit& item) const {
+    std::vector<node_id> nodes;
+    if (state_->alarms.empty() || item.dependents.empty() || item.everywhere) return nodes;
+    std::set<std::size_t> seen;
+    for (std::vector<const unit*> left{&item}; !left.empty();) {
+        const auto* needed = left.back();
+        left.pop_back();
+        for (auto index : needed->dependents) {
+            const auto& other = all_[index];
+            const bool follows = std::any_of(other.of->needs.begin(), other.of->needs.end(), [&](const auto& link) {
+                return link.location == place::same_node && link.package == needed->name;
+            });
+            if (!follows || !other.wanted || !seen.insert(index).second) continue;
+            left.push_back(other.of);
+            // Most packages have no alarm, and that is quick to see.
+            const auto alarm = state_->alarms.lower_bound(other.name() + ' ');
+            if (alarm == state_->alarms.end() || !alarm->first.starts_with(other.name() + ' ')) continue;
+            std::copy_if(item.list.begin(), item.list.end(), std::back_inserter(nodes),
+                         [&](node_id node) { return cluster::is_unfit(*state_, other.name(), node); });
+        }
+    }
+    return nodes;
+}
+
 const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_id>& sorted) const {
     const auto& item = *all_[index].of;
     auto site = all_[index].site;
@@ -448,9 +473,9 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
                       !std::all_of(item.list.begin(), item.list.end(), is_reached);
     auto gets_log = [this](node_id node) { return !cluster::gets_no_log(*state_, node); };
     bool any_stalled = !std::all_of(item.list.begin(), item.list.end(), gets_log);
-    // The package itself tries a node that is unfit, and goes on if it fails. But it would not leave for a follower.
-    auto suits_followers = [&](node_id node) { return unfit_follower(*state_, item.name, node).empty(); };
-    bool any_unfit = !item.dependents.empty() && !std::all_of(item.list.begin(), item.list.end(), suits_followers);
+    // A package whose own start fails goes on to the next node. But once it runs, it does not move for a follower.
+    auto suits_followers = [&](node_id node) { return stranded_follower(*state_, item.name, node).empty(); };
+    const bool any_unfit = !unfit_for_followers(item).empty();
     if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled && !any_unfit) return item.list;
     sorted = item.list;
     if (site != 0)
@@ -496,6 +521,9 @@ bool plan::may_fail_back(std::size_t index) const {
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
     if (cluster::may_still_lose_power(*state_, item.of->list.front())) return false;
+    if (const auto unfit = unfit_for_followers(*item.of);
+        std::count(unfit.begin(), unfit.end(), item.of->list.front()) > 0)
+        return false;
     // A package that serves is not halted for a start that is known to fail, or at the cost of another package.
     if (item.here && item.here != item.of->list.front() &&
         (is_likely_to_fail_on(*state_, item.name(), item.of->list.front()) ||

@@ -171,6 +171,8 @@ private:
     [[nodiscard]] std::uint32_t current_site(const subject& item) const;
     // The node is outside the package's home site, and no command or pin has asked for that node.
     [[nodiscard]] bool strays(const subject& item, node_id node) const;
+    // The nodes of its list on which a package that has to follow it is unfit.
+    [[nodiscard]] std::vector<node_id> unfit_for_followers(const unit& item) const;
     [[nodiscard]] bool may_fail_back(std::size_t index) const;
     [[nodiscard]] std::size_t packages_on(node_id node, std::size_t except) const;
     // True if the package fits on the node with all settled and tentative places. Otherwise refusal_ says why not.

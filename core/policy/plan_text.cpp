@@ -65,6 +65,8 @@ std::string plan::reason(const subject& item) const {
 
 std::string plan::by_list_text(const subject& item) const {
     if (item.pinned != nullptr && item.pinned->node == item.where) return pin_text(*state_, *item.pinned);
+    const bool has_chosen_for_followers =
+        !unfit_for_followers(*item.of).empty() && stranded_follower(*state_, item.name(), item.where).empty();
     std::string better;  // nodes that come last
     for (auto node : item.of->list) {
         if (weak(node)) better += "; " + state_->node_name(node) + ": on battery";
@@ -72,8 +74,8 @@ std::string plan::by_list_text(const subject& item) const {
             better += "; " + state_->node_name(node) + ": link " + link + " is down";
         if (auto other = cluster::partner_without_subnet(*state_, *item.config, node); !other.empty())
             better += "; " + state_->node_name(node) + ": a subnet of " + other + " is down";
-        if (auto other = unfit_follower(*state_, item.name(), node); !other.empty())
-            better += "; " + state_->node_name(node) + ": unfit for " + other;
+        if (auto other = has_chosen_for_followers ? stranded_follower(*state_, item.name(), node) : ""; !other.empty())
+            better += "; " + state_->node_name(node) + ": " + other + " could not follow";
     }
     if (item.of->balances) return "fewest packages of the nodes of its list (min_package_node)" + better;
     if (item.site == 0 && item.now->wish.avoid)

@@ -219,8 +219,9 @@ std::string examiner::why_not_there(const plan& made, const subject& item) const
     auto head = item.name() + " would go to " + state_.node_name(item.where);
     // The plan has passed over the nodes that are unfit. But the cluster tries them, and the alarm may be out of date.
     for (const auto& tried : item.of->dependents.empty() ? std::span<const refusal>() : made.refused(item))
-        if (tried.node != item.now->owner && cluster::is_unfit(state_, item.name(), tried.node) &&
-            now_.present.contains(tried.node) && !state_.packages.at(item.name()).node_off.contains(tried.node))
+        if (made.alive(tried.node) && state_.may_host(tried.node) &&
+            cluster::is_unfit(state_, item.name(), tried.node) &&
+            !state_.packages.at(item.name()).node_off.contains(tried.node))
             if (auto other = stranded_follower(state_, item.name(), tried.node); !other.empty())
                 return item.name() + " would try " + state_.node_name(tried.node) + " first, where " + other +
                        " could not follow";

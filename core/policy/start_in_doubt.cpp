@@ -1,6 +1,8 @@
 #include "policy/start_in_doubt.hpp"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <vector>
 
 #include "cluster/dependents.hpp"
@@ -25,39 +27,27 @@ bool is_adding_a_part(const cluster::state& state, const std::string& package) {
     return cluster::slow_step_warning(state, package).find(which_is_new) != std::string::npos;
 }
 
-namespace {
-
-template <class Test>
-std::string follower_that(const cluster::state& state, const std::string& package, Test test) {
-    std::vector<std::string> all{package};
-    for (std::size_t i = 0; i < all.size(); ++i)
-        for (const auto& other : state.config.packages) {
-            const bool follows =
-                std::any_of(other.dependencies.begin(), other.dependencies.end(), [&](const auto& link) {
-                    return link.package == all[i] && link.up && link.location == dependency_config::place::same_node;
-                });
-            if (!follows || other.everywhere() || std::count(all.begin(), all.end(), other.name) > 0) continue;
-            const auto& item = state.packages.at(other.name);
-            if (!item.switching && !item.wish.to_run()) continue;
-            if (test(other, item)) return other.name;
-            all.push_back(other.name);
-        }
-    return {};
-}
-
-}  // namespace
-
-std::string unfit_follower(const cluster::state& state, const std::string& package, node_id node) {
-    if (state.alarms.empty()) return {};
-    return follower_that(state, package,
-                         [&](const auto& config, const auto&) { return cluster::is_unfit(state, config.name, node); });
-}
-
 std::string stranded_follower(const cluster::state& state, const std::string& package, node_id node) {
-    return follower_that(state, package, [&](const auto& config, const auto& item) {
-        return !config.may_run_on(state.node_name(node)) || item.node_off.contains(node) ||
-               cluster::is_unfit(state, config.name, node);
-    });
+    std::multimap<std::string_view, const package_config*> followers;
+    for (const auto& other : state.config.packages)
+        for (const auto& link : other.dependencies)
+            if (link.up && link.location == dependency_config::place::same_node && !other.everywhere())
+                followers.emplace(link.package, &other);
+    for (std::vector<std::string_view> left{package}; !left.empty();) {
+        auto found = followers.extract(left.back());
+        if (!found) {
+            left.pop_back();
+            continue;
+        }
+        const auto& config = *found.mapped();
+        const auto& item = state.packages.at(config.name);
+        if (!item.switching && !item.wish.to_run()) continue;
+        if (!config.may_run_on(state.node_name(node)) || item.node_off.contains(node) ||
+            cluster::is_unfit(state, config.name, node))
+            return config.name;
+        left.push_back(config.name);
+    }
+    return {};
 }
 
 bool may_find_mount_point_busy(const cluster::state& state, const std::string& package, node_id node) {

@@ -13,9 +13,8 @@ namespace mainstay::policy {
 // True if the move of `moved` to that node is likely to fail, or that of a package which would have to go with it.
 [[nodiscard]] bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node);
 
-// Return a package that needs `package` on the same node, directly or not, and should run; or empty. The first finds
-// one that is unfit on that node. The second also finds one that may not start there.
-[[nodiscard]] std::string unfit_follower(const cluster::state& state, const std::string& package, node_id node);
+// Returns a package that should run and needs `package` on the same node, directly or not, but is unfit on that node or
+// may not start there. Else empty.
 [[nodiscard]] std::string stranded_follower(const cluster::state& state, const std::string& package, node_id node);
 
 // A server of the package runs on that node outside the cluster. If it uses a mount point, the start will fail.

@@ -77,12 +77,13 @@ std::string against_plugins_or_store(const cluster_config& cluster, const option
     return trouble.empty() ? against_store_owner(places.state_dir) : trouble;
 }
 
-// It changes with the rights of these directories and of those above, and when a plugin is replaced.
-std::int64_t change_time_of_folders(const options& places) {
-    std::int64_t newest = 0;
-    for (std::filesystem::path folder : {places.plugin_dir, places.state_dir})
-        for (; folder.has_relative_path(); folder = folder.parent_path())
-            newest = std::max(newest, change_time_of(folder));
+// It changes with the rights of the link plugins, of the directories above them, and of the store's directory.
+std::int64_t newest_change(const cluster_config& cluster, const options& places) {
+    auto newest = change_time_of(places.state_dir);
+    for (std::filesystem::path folder = places.plugin_dir; folder.has_relative_path(); folder = folder.parent_path())
+        newest = std::max(newest, change_time_of(folder));
+    for (const auto& link : effective_links(cluster))
+        newest = std::max(newest, change_time_of(places.plugin_dir + '/' + link.plugin + ".so"));
     return newest;
 }
 
@@ -116,7 +117,7 @@ void machine_watch::look() {
                   change_time_of(key_file),
                   against_key_file(key_file, key),
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
-                  change_time_of_folders(places),
+                  newest_change(cluster, places),
                   against_plugins_or_store(cluster, places),
                   against_fencing_plugins(cluster, places)};
     };
@@ -159,8 +160,9 @@ std::string machine_watch::key_trouble() const {
 
 // The same holds for the plugins and the store.
 std::string machine_watch::plugin_or_store_trouble() const {
-    if (files_.folders_changed == change_time_of_folders(places_)) return files_.plugin_or_store_trouble;
-    return against_plugins_or_store(around_.core().state().config.cluster, places_);
+    const auto& cluster = around_.core().state().config.cluster;
+    if (files_.rights_changed == newest_change(cluster, places_)) return files_.plugin_or_store_trouble;
+    return against_plugins_or_store(cluster, places_);
 }
 
 void machine_watch::look_at_programs_now() {

@@ -58,7 +58,7 @@ private:
         std::int64_t key_changed = 0;
         std::string key_trouble;
         bool service_disabled = false;
-        std::int64_t folders_changed = 0;
+        std::int64_t rights_changed = 0;
         std::string plugin_or_store_trouble;
         std::string fencing_trouble;
     };

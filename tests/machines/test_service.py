@@ -193,8 +193,11 @@ class Service(MachinesCase):
     def test_the_rights_of_the_plugins_change_just_before_a_reload(self):
         self.form_as_the_readme_says()
         self.refused("node1", "chmod o+w /usr/lib/mainstay; systemctl reload mainstay")
-        self.assertNotIn("detached", self.on("node2", "hactl status"))
-        self.on("node1", "chmod o-w /usr/lib/mainstay; chown nobody /usr/lib/mainstay/plugins/stonith-ipmi.so")
+        self.on("node1", "chmod o-w /usr/lib/mainstay")
+        plugin = "/usr/lib/mainstay/plugins/heartbeat-udp.so"
+        self.refused("node2", f"chmod o+w {plugin}; systemctl reload mainstay")
+        self.assertNotIn("detach", self.on("node2", f"chmod o-w {plugin}; hactl history"))
+        self.on("node1", "chown nobody /usr/lib/mainstay/plugins/stonith-ipmi.so")
         self.until("node1", "hactl status --check", "could not use fencing device")
 
     def test_new_links_together_with_a_much_shorter_timeout(self):

@@ -255,7 +255,7 @@ TEST_CASE("a start that is only expected to fail may strand the package that nee
     REQUIRE(lab.say(cluster::package_switching{"app", "n2", false}).accepted);
     lab.state.alarms["db program_missing n2"].text = "it is masked";
     CHECK_THAT(timeline(lab.see({command(cluster::node_admin{"n1", false})})),
-               Catch::Contains("start of app may fail, because db may stay on n2"));
+               Catch::Contains("package app may stay down, because db may stay on n2"));
 }
 
 TEST_CASE("on battery: what time alone brings is waited for") {

@@ -441,11 +441,29 @@ TEST_CASE("a needed package avoids a node that is unfit for its follower, and no
     alarms["app program_missing n2"].text = "/bin/app is missing";
     CHECK(policy::next_node(s.lab.state, "web") == n3);
     CHECK(s.told().starts_with("n1 ok"));
+    // An alarm may be out of date, so that node is better than one where the follower may not start at all.
+    REQUIRE(s.lab.say(cluster::package_switching{"app", "n3", false}).accepted);
+    CHECK(policy::next_node(s.lab.state, "web") == n2);
+    REQUIRE(s.lab.say(cluster::package_switching{"app", "n3", true}).accepted);
     alarms.clear();
     REQUIRE(s.lab.say(cluster::package_switching{"app", "n2", false}).accepted);
     CHECK(s.told().starts_with("n1: app has nowhere to go"));
     alarms["web program_missing n2"].text = "nginx.service is masked";
     CHECK(s.told().starts_with("n1: web would try n2 first, where app could not follow"));
+    REQUIRE(s.lab.say(cluster::node_admin{"n2", false}).accepted);
+    CHECK(s.told().find("would try") == std::string::npos);
+}
+
+TEST_CASE("a needed package does not fail back to a node that is unfit for its follower") {
+    cluster_lab lab(text(two_strips) +
+                    "  node_name n3\n  failback_policy automatic\n"
+                    "package_name app\ndependency_name d\ndependency_condition web = UP\n");
+    lab.run("web", n2);
+    REQUIRE(lab.say(cluster::package_switching{"app", "", true}).accepted);
+    CHECK(policy::plan(lab.state).find("web")->where == n1);
+    lab.state.alarms["app program_missing n1"].text = "/bin/app is missing";
+    CHECK(policy::plan(lab.state).find("web")->where == n2);
+    CHECK(policy::next_node(lab.state, "web") == n3);
 }
 
 TEST_CASE("a unit that lacks only a part still takes the place of a less important package") {
