@@ -24,6 +24,7 @@
 #include <optional>
 
 #include "base/text.hpp"
+#include "cluster/staying.hpp"
 #include "guard/reset.hpp"
 #include "guard/reset_note.hpp"
 #include "guard/script_start.hpp"
@@ -118,7 +119,7 @@ public:
         machine_->look_at_programs_now();
         std::vector<std::string> silent;
         for (const auto& [name, paths] : where)
-            if (!hears(node_->look(boot_now()), name)) silent.push_back(name);
+            if (!can_be_asked(name)) silent.push_back(name);
         // Before there is a cluster, only an answer shows that a node is there.
         surveys_->begin(where, silent, [formed = node_->state().formed(), done = std::move(done)](program_looks looks) {
             for (auto& look : looks)
@@ -133,7 +134,7 @@ public:
             for (const auto& name : script.nodes) {
                 if (name != now.self.name && now.state.formed() && !is_led(now))
                     left_out[name] = "without a quorum the history could not record that";
-                if (!hears(now, name)) left_out[name] = "it is not heard";
+                if (!can_be_asked(name)) left_out[name] = "it is not heard";
             }
         validations_->begin(scripts, left_out, std::move(done));
     }
@@ -455,6 +456,13 @@ private:
             asio::post(loop_, [this, seen] { feed(node::subnets_seen{seen}); });
         };
         subnets_ = std::make_unique<subnet_watch>(loop_, changed, log_line);
+    }
+
+    // A node whose service has stopped counts as heard for another member_timeout.
+    [[nodiscard]] bool can_be_asked(const std::string& name) const {
+        const auto& state = node_->state();
+        return hears(node_->look(boot_now()), name) &&
+               (name == options_.node || cluster::stay_of(state, state.find_node(name)) != cluster::stay::stopping);
     }
 
     void start_surveys() {

@@ -1,5 +1,6 @@
 #include "runtime/stray_parts.hpp"
 
+#include <fmt/core.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "base/disk_words.hpp"
+#include "guard/own_path.hpp"
 #include "guard/writers.hpp"
 #include "machine/mount_line.hpp"
 #include "model/mount_path.hpp"
@@ -77,6 +79,19 @@ std::string local_source_of(const configuration& config, const package_config& p
         for (const auto& mount : other.filesystems)
             if (const auto above = plain_path(mount.directory); path == above || lies_in(path, above)) return {};
     return path;
+}
+
+// The other package in whose file system that directory lies, if `package` does not wait for it. Else empty.
+std::string package_around(const configuration& config, const package_config& package, const std::string& directory) {
+    std::string name;
+    for (const auto& other : config.packages)
+        for (const auto& mount : other.filesystems) {
+            const auto above = plain_path(mount.directory);
+            if (above == directory || !lies_in(directory, above)) continue;
+            if (&other == &package || !package.dependencies.empty()) return {};
+            name = other.name;
+        }
+    return name;
 }
 
 // `device` is mounted on the item's directory. False if that may be the item itself, which a start takes over.
@@ -221,8 +236,13 @@ std::map<std::string, std::string> mounts_bound_to_fail(const configuration& con
             const auto source = local_source_of(config, package, item);
             if (!source.empty() && ::access(source.c_str(), F_OK) != 0 && errno == ENOENT)
                 (found[package.name] = source).append(" is missing on ") += node;
-            if (!device_at.contains(directory) || directories.count(directory) > 1) continue;
-            if (is_another_mount(item, source, device_at.at(directory)))
+            if (const auto outer = package_around(config, package, directory);
+                !outer.empty() && ::access(directory.c_str(), F_OK) != 0 && errno == ENOENT)
+                found[package.name] =
+                    fmt::format("{} is missing on {}, or a mount of package {} hides it", directory, node, outer);
+            const auto mounted = device_at.find(guard::real_path(directory));
+            if (mounted == device_at.end() || directories.count(directory) > 1) continue;
+            if (is_another_mount(item, source, mounted->second))
                 (found[package.name] = "another file system is mounted on ").append(directory).append(" on ") += node;
         }
     }

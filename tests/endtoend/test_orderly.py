@@ -266,9 +266,12 @@ class NewKey(Services):
         self.check_safety()
 
 
-class NewKeyWithRareBeats(MainstayCase):
-    def begin(self):
-        self.lab.wait_running("web", "node1")
+class NewKeyWithRareBeats(Services):
+    def make(self):
+        return Cluster(nodes=3, packages={"batch": BATCH})
+
+    def setUp(self):
+        self.form_of(["node1", "node2", "node3"])
 
     def test_the_nodes_know_each_other_when_the_former_key_ends(self):
         def in_log(node, words):
@@ -282,6 +285,10 @@ class NewKeyWithRareBeats(MainstayCase):
         for node in self.lab.names:
             self.lab.wait(f"{node} forgets the former key", lambda: in_log(node, "forgets the sessions"))
             self.assertGreaterEqual(in_log(node, "accepts a new session"), before[node] + 2)
+        # A node that has just been stopped is not missed yet. Nobody waits for its answer.
+        self.stop("node3")
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", self.lab.text)
+        self.lab.apply("node1")
 
 
 class NewKeyWhileBehind(Services):

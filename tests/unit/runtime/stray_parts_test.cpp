@@ -38,6 +38,23 @@ TEST_CASE("a standby notices a missing source of a bind mount, and another file 
     CHECK(mounts_bound_to_fail(config, "n1", {"web"}).empty());
     package.filesystems = {{.name = "/etc", .directory = "/proc", .type = "none"}};
     CHECK(mounts_bound_to_fail(config, "n1", {})["web"] == "another file system is mounted on /proc on n1");
+    temp_dir dir;
+    std::filesystem::create_directory_symlink("/proc", dir.path + "/link");
+    package.filesystems.front().directory = dir.path + "/link";
+    CHECK_THAT(mounts_bound_to_fail(config, "n1", {})["web"], Catch::StartsWith("another file system is mounted"));
+}
+
+TEST_CASE("a standby notices a mount point that is not there, inside a file system of another package") {
+    temp_dir dir;
+    configuration config;
+    config.packages.resize(2);
+    config.packages[0].name = "outer";
+    config.packages[0].filesystems = {{.name = "a", .directory = dir.path, .type = "tmpfs"}};
+    config.packages[1].name = "inner";
+    config.packages[1].filesystems = {{.name = "b", .directory = dir.path + "/in", .type = "tmpfs"}};
+    CHECK_THAT(mounts_bound_to_fail(config, "n1", {"outer"})["inner"], Catch::Contains("package outer hides it"));
+    std::filesystem::create_directory(dir.path + "/in");
+    CHECK(mounts_bound_to_fail(config, "n1", {"outer"}).empty());
 }
 
 TEST_CASE("a service's program in $SGCONF is missed although the package has a script") {
