@@ -17,6 +17,7 @@ constexpr std::array kinds{
                "a node takes part: it is new, or has booted, or its daemon has restarted"},
     event_kind{"node_lost", severity::alarm,
                "neither the leader nor a majority of the voters has heard a node for member_timeout"},
+    event_kind{"former_lease_over", severity::info, "the lease was made shorter, and the longer one has run out"},
     event_kind{"node_stopping", severity::info, "the service of a node that was halted already is being stopped"},
     event_kind{"node_left", severity::info, "a node that was halted or stopped in good order is silent: no alarm"},
     event_kind{"node_silent", severity::warning,

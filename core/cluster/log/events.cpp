@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/fence_test.hpp"
+#include "cluster/former_lease.hpp"
 #include "cluster/late_fence.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/staying.hpp"
@@ -164,6 +165,10 @@ void apply(fold& at, const cluster_event& body) {
     if (body.event == "self_reset" && body.source.empty()) doubt_fence_after_reset(at.state, body.node);
     if (body.event == stopping_event && body.source.empty())
         note_that_it_stops(at.state, body.node, at.entry.origin_boot);
+    if (body.event == former_lease_event && !at.entry.origin) {
+        at.state.lease_max = at.state.times().lease;
+        at.state.member_timeout_max = at.state.times().member_timeout;
+    }
     if (body.event == "ups_on_battery" || body.event == "ups_low_battery") {
         auto& power = at.state.power[body.source];
         if (!power.on_battery) power.since = at.entry.when;
@@ -262,6 +267,9 @@ void describe(story& told, const cluster_event& body) {
                             detail_of(body, "target") + ": " + detail_of(body, "said"));
     if (body.event == stopping_event && body.source.empty())
         return told.say(body.event, body.severity, "the service of node " + told.node(body.node) + " is stopping");
+    if (body.event == former_lease_event && body.source.empty())
+        return told.say(body.event, body.severity,
+                        "the former, longer lease has run out: no failover waits for it any more");
     if (body.event == "cut_off")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) +

@@ -5,6 +5,7 @@
 #include "base/limits.hpp"
 #include "base/mutation.hpp"
 #include "base/text.hpp"
+#include "cluster/former_lease.hpp"
 #include "cluster/staying.hpp"
 #include "node/lead/members.hpp"
 #include "node/lead/second_chance.hpp"
@@ -57,6 +58,22 @@ void raise_feature_level(turn& now) {
     now.log.propose(consensus::payload{encode(entry)}, now.at);
 }
 
+// A new daemon does not know when the lease was made shorter, so it would wait for the longer one again. This entry
+// tells it what this leader has seen on its own clock. No change of the times may come between that and the entry.
+void note_end_of_former_lease(turn& now) {
+    const auto longest = now.state.longest(now.times);
+    if (longest.lease == now.times.lease && longest.member_timeout == now.times.member_timeout) return;
+    if (!now.raft.may_decide() || now.replicated.stopped_applying() || !now.settled() || !now.replicated.knows_enough())
+        return;
+    const auto wait = lease_proof_of(longest, duration{0}).total();
+    if (now.at - now.clock.times_since <= wait + wait / 100) return;
+    cluster::command entry;
+    entry.when = now.wall;
+    entry.actor = "cluster";
+    entry.body = cluster::cluster_event{now.self.id, "", cluster::former_lease_event, "info", {}};
+    now.log.propose(consensus::payload{encode(entry)}, now.at);
+}
+
 // The first entry of a leader ends the halt of a stopping node, as if it had come back. So the halt follows at once,
 // before the policy can send a package here.
 void keep_own_halt(turn& now) {
@@ -103,6 +120,7 @@ void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch
     note_boots(now);
     note_watchdogs(now);
     raise_feature_level(now);
+    note_end_of_former_lease(now);
     stalls.report(now);
     decide(now, stalls);
     if (now.at >= next_chances_) {

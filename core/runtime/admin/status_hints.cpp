@@ -131,7 +131,7 @@ private:
         bool by_halt = state_.longest(core_.times()).halt_timeout > core_.times().halt_timeout;
         return "a failover may take " + duration_text(seconds) + " longer than configured, because " +
                (by_halt ? "lease_halt_timeout was once longer. hactl cluster halt and hactl cluster run end that"
-                        : "the lease was once longer. That runs out, and begins again when a daemon starts");
+                        : "the lease was once longer. That runs out. Until then it begins again when a daemon starts");
     }
 
     static std::string unlisted_hint(const std::string& name) {
