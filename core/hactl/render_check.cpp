@@ -165,6 +165,7 @@ std::string without_figures(const std::string& line) {
 
 std::vector<std::string> things_under_way(const json& status) {
     std::vector<std::string> out;
+    const auto now = number_of(status, "now").value_or(0);
     if (auto waiting = text_of(status, "waiting"); !waiting.empty()) out.push_back("waits for: " + waiting);
     for (const auto& package : member(status, "packages")) {
         auto state = text_of(package, "state");
@@ -176,7 +177,9 @@ std::vector<std::string> things_under_way(const json& status) {
                         took ? fmt::format("; last time that took {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
         for (const auto& alarm : member(status, "alarms"))
             if (auto text = text_of(alarm, "text"); text.find("package " + name + ' ') != std::string::npos)
-                out.push_back(text);
+                out.push_back(
+                    (number_of(alarm, "since").value_or(now) < number_of(package, "since") ? "from before: " : "") +
+                    text);
     }
     return out;
 }

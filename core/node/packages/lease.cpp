@@ -51,7 +51,9 @@ lease_news node_lease::check(turn& now, bool has_packages) {
     } else {
         if (dates_.end() != time_point::min() && !std::exchange(lapsed_, true)) news = lease_news::lapsed;
         if (has_packages && !std::exchange(lost_, true)) {
-            now.out.say("error", "the lease has ended: no quorate leader acknowledged this node in time");
+            now.out.say("error", dates_.end() == time_point::min()
+                                     ? "the lease has ended: a package may still be active from before this start"
+                                     : "the lease has ended: no quorate leader acknowledged this node in time");
             if (now.state.config.cluster.on_quorum_loss == cluster_config::quorum_loss::reset)
                 now.out.reset_node("lease ended" + failed_halt_here(now));
             if (!now.out.resets_node()) news = lease_news::halt;

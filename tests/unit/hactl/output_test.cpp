@@ -72,6 +72,11 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     status["packages"][0]["state"] = "starting";
     CHECK(health_of(status).level == health::warning);
     CHECK(things_under_way(status).at(0) == "web is still starting on n1; last time that took 4.10 s");
+    auto again = status;
+    again["packages"][0]["since"] = 5;
+    again["alarms"] = {{{"since", 4}, {"text", "package web failed"}}, {{"since", 6}, {"text", "package web is slow"}}};
+    CHECK(things_under_way(again).at(1) == "from before: package web failed");
+    CHECK(things_under_way(again).at(2) == "package web is slow");
     CHECK(without_figures("waits for: node2, 9.5 s more") == without_figures("waits for: node2, 12 s more"));
     CHECK(without_figures("waits for: node2") != without_figures("waits for: node3"));
     auto held_up = status;
