@@ -240,7 +240,8 @@ std::map<std::string, std::string> mounts_bound_to_fail(const configuration& con
                 !outer.empty() && ::access(directory.c_str(), F_OK) != 0 && errno == ENOENT)
                 found[package.name] =
                     fmt::format("{} is missing on {}, or a mount of package {} hides it", directory, node, outer);
-            const auto mounted = device_at.find(guard::real_path(directory));
+            // A package with dependencies may exclude the one that uses the directory behind a link.
+            const auto mounted = device_at.find(package.dependencies.empty() ? guard::real_path(directory) : directory);
             if (mounted == device_at.end() || directories.count(directory) > 1) continue;
             if (is_another_mount(item, source, mounted->second))
                 (found[package.name] = "another file system is mounted on ").append(directory).append(" on ") += node;

@@ -65,7 +65,9 @@ void note_end_of_former_lease(turn& now) {
     if (longest.lease == now.times.lease && longest.member_timeout == now.times.member_timeout) return;
     if (!now.raft.may_decide() || now.replicated.stopped_applying() || !now.settled() || !now.replicated.knows_enough())
         return;
-    const auto wait = lease_proof_of(longest, duration{0}).total();
+    duration watchdog{0};  // a guard may hang at the very end of its lease
+    for (const auto& [id, item] : now.state.nodes) watchdog = std::max(watchdog, item.watchdog);
+    const auto wait = lease_proof_of(longest, watchdog).total();
     if (now.at - now.clock.times_since <= wait + wait / 100) return;
     cluster::command entry;
     entry.when = now.wall;
