@@ -153,24 +153,25 @@ std::vector<std::string> state::active_dependents(const std::string& instance) c
     auto name = package_of(instance);
     auto own = packages.find(instance);
     std::vector<std::string> list;
-    // This is asked in every turn, and mostly no package depends on this one.
-    bool any = std::any_of(config.packages.begin(), config.packages.end(), [&name](const auto& package) {
-        return std::any_of(package.dependencies.begin(), package.dependencies.end(),
-                           [&name](const auto& link) { return link.up && link.package == name; });
-    });
-    if (!any) return list;
-    for (const auto& [other, item] : packages) {
-        const auto* package = find_package(other);
-        if (package == nullptr || !item.active()) continue;
-        // SG 7.2: two in maintenance ignore their relation.
-        if (item.maintained && own != packages.end() && own->second.maintained) continue;
-        bool needs = std::any_of(
-            package->dependencies.begin(), package->dependencies.end(), [&, owner = item.owner](const auto& link) {
-                return link.up && link.package == name &&
-                       (own == packages.end() || at_place(link.location, own->second.owner, owner));
-            });
-        if (needs) list.push_back(other);
+    auto is_on_it = [&name](const auto& link) { return link.up && link.package == name; };
+    // This is asked in every turn, and for each package of a chain. So it looks only at the packages that name this
+    // one.
+    for (const auto& package : config.packages) {
+        if (std::none_of(package.dependencies.begin(), package.dependencies.end(), is_on_it)) continue;
+        for (auto at = packages.lower_bound(package.name); at != packages.end() && at->first.starts_with(package.name);
+             ++at) {
+            const auto& item = at->second;
+            if (!item.active() || package_of(at->first) != package.name) continue;
+            // SG 7.2: two in maintenance ignore their relation.
+            if (item.maintained && own != packages.end() && own->second.maintained) continue;
+            if (std::any_of(package.dependencies.begin(), package.dependencies.end(), [&](const auto& link) {
+                    return is_on_it(link) &&
+                           (own == packages.end() || at_place(link.location, own->second.owner, item.owner));
+                }))
+                list.push_back(at->first);
+        }
     }
+    std::sort(list.begin(), list.end());
     return list;
 }
 

@@ -83,6 +83,16 @@ std::vector<std::string> moving_with(const cluster::state& state, const std::str
     return all;
 }
 
+// The first of `moving`, and the others that need none of them. All that halts with the rest halts with one of these.
+std::vector<std::string> most_needed(const cluster::state& state, std::vector<std::string> moving) {
+    std::set<std::string> dependents;
+    for (const auto& name : moving)
+        for (auto& other : state.active_dependents(name)) dependents.insert(std::move(other));
+    dependents.erase(moving.front());
+    std::erase_if(moving, [&dependents](const auto& name) { return dependents.contains(name); });
+    return moving;
+}
+
 // A package that needs this one may not be able to follow it.
 std::string against_stranding(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
@@ -97,7 +107,8 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     const plan before(state);
     const plan after(then);
     const auto moving = moving_with(state, move.package, before, after);
-    for (const auto& needed : moving) {
+    const auto bases = most_needed(state, moving);
+    for (const auto& needed : bases) {
         if (auto wrong = against_leaving_down(then, needed); !wrong.empty()) return wrong;
         if (auto wrong = against_start_in_doubt(state, needed); !wrong.empty()) return wrong;
         for (const auto& name : cluster::all_active_dependents(state, needed))
@@ -118,8 +129,10 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
                 "halt the packages and start them there",
                 name, move.package, state.node_name(node), why);
     }
-    for (const auto& needed : moving)
+    std::set<std::string> seen;
+    for (const auto& needed : bases)
         for (const auto& name : cluster::all_active_dependents(state, needed)) {
+            if (!seen.insert(name).second) continue;
             if (auto why = cluster::why_halt_fails(state, name); !why.empty())
                 return fmt::format("package {} needs {}, and its halt may fail: {}", name, needed, why);
             const auto node = after.find(name)->where;
