@@ -176,7 +176,8 @@ void unit_keeper::write(const node::node& core) {
     if (!core.settled()) return;
     unwritten_ = false;
     auto now = std::make_shared<lock_reading>();
-    for (const auto& [name, unit] : units_) now->families[name];
+    // Not by `units_`: in the turn in which a new node catches up, those are still of an old configuration.
+    for (const auto& [name, packages] : units_to_lock(core.state().config, core.name())) now->families[name];
     now->never_locked = units_never_locked(core.state().config, core.name());
     now->of_other_nodes = units_of_other_nodes(core.state().config, core.name());
     auto work = [now, last = families_, places = places_] { read_and_lock(*now, last, places); };

@@ -45,6 +45,17 @@ class Forming(MachinesCase):
         self.assertNotIn("is in use by", said)  # by the package itself, on node1
         self.assertIn("no fault if the package runs there", self.refused("node2", "hactl cluster check --offline"))
 
+    def test_a_new_node_with_a_former_name_locks_nothing_for_the_past(self):
+        self.form_as_the_readme_says()
+        # The new node gets a long log in several pieces.
+        self.on("node1", "for i in $(seq 40); do hactl package disable web node2; hactl package enable web node2; done")
+        self.on("node2", "systemctl disable nginx; apt purge -y mainstay; dpkg -i mainstay_0*.deb")
+        self.until("node1", "hactl node remove node2 && echo removed", "removed")
+        self.on("node2", f"{self.join_line()} --bmc 10.77.0.12")
+        self.until("node2", "hactl status --check", "nodes up: 2")
+        self.on("node2", "systemctl start nginx; systemctl is-active nginx")
+        self.assertEqual(self.on("node2", "find /etc/systemd -name zz-mainstay-lock.conf"), "")
+
     def test_each_mistake_is_named_and_leaves_what_was_there(self):
         self.boot(3)
         for node in self.machines.names:
