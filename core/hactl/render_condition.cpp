@@ -80,7 +80,7 @@ std::string each_error_once(std::string text, const json& status) {
             auto first = text.find(reason);
             if (reason.size() < 42 || first == std::string::npos) continue;
             for (std::size_t at = 0; (at = text.find(reason, first + reason.size())) != std::string::npos;)
-                text.replace(at, reason.size(), "the same error again");
+                text.replace(at, reason.size(), "the error that is shown above for " + text_of(package, "name"));
         }
     return text;
 }

@@ -59,13 +59,15 @@ cluster::verdict verdict_after_start(const std::string& package, const happened&
                                            : cluster::verdict{};
 }
 
-// The node that runs a package which is put into maintenance, if it is up; or none.
+// The node that watches a package which is put into maintenance; or none. A node that is lost may still do that.
 node_id maintained_on(const cluster::state& state, const cluster::command_body& asked) {
     const auto* body = std::get_if<cluster::package_maintenance>(&asked);
     const auto found = body != nullptr && body->on ? state.packages.find(body->package) : state.packages.end();
     if (found == state.packages.end() || !found->second.active()) return {};
     const auto owner = state.nodes.find(found->second.owner);
-    return owner != state.nodes.end() && owner->second.status == cluster::node_status::up ? owner->first : node_id{};
+    if (owner == state.nodes.end()) return {};
+    return owner->second.status == cluster::node_status::up || !state.is_detached(owner->first) ? owner->first
+                                                                                                : node_id{};
 }
 
 }  // namespace

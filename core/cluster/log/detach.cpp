@@ -110,7 +110,9 @@ verdict done(const waiting& now, const node_detach& asked) {
         if (item.let_go || (!asked.node.empty() && node.name != asked.node)) continue;
         if (node.status == node_status::up) return {};
         return verdict::failed("node " + node.name + " is " + to_string(node.status) +
-                               " and may not know yet that it is detached: its packages may be halted there");
+                               " and may not know yet that it is detached: its packages may be halted there. The "
+                               "detach stays in force. They start elsewhere only after: hactl node fence " +
+                               node.name);
     }
     return verdict::done((asked.node.empty() ? "the cluster" : "node " + asked.node) +
                          " is detached: its packages run on, nobody watches them");
