@@ -154,8 +154,7 @@ std::vector<std::string> state::active_dependents(const std::string& instance) c
     auto own = packages.find(instance);
     std::vector<std::string> list;
     auto is_on_it = [&name](const auto& link) { return link.up && link.package == name; };
-    // This is asked in every turn, and for each package of a chain. So it looks only at the packages that name this
-    // one.
+    // This is asked in every turn, and for each package of a chain. So it looks only at those that name this one.
     for (const auto& package : config.packages) {
         if (std::none_of(package.dependencies.begin(), package.dependencies.end(), is_on_it)) continue;
         for (auto at = packages.lower_bound(package.name); at != packages.end() && at->first.starts_with(package.name);

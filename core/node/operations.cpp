@@ -66,8 +66,8 @@ node_id maintained_on(const cluster::state& state, const cluster::command_body& 
     if (found == state.packages.end() || !found->second.active()) return {};
     const auto owner = state.nodes.find(found->second.owner);
     if (owner == state.nodes.end()) return {};
-    return owner->second.status == cluster::node_status::up || !state.is_detached(owner->first) ? owner->first
-                                                                                                : node_id{};
+    const bool rests = owner->second.status != cluster::node_status::up && state.is_detached(owner->first);
+    return rests ? node_id{} : owner->first;
 }
 
 }  // namespace

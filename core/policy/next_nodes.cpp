@@ -196,8 +196,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
         !link.empty())
         return fmt::format(
             "package {0} would go to {1}, where heartbeat link {2} in the network of its clients is down. To try it "
-            "all the "
-            "same: hactl package move {0} {1}",
+            "all the same: hactl package move {0} {1}",
             move.package, state.node_name(node), link);
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};

@@ -454,6 +454,26 @@ TEST_CASE("a needed package avoids a node that is unfit for its follower, and no
     CHECK(s.told().find("would try") == std::string::npos);
 }
 
+// With the former search, this held the turn of a node up for seconds.
+TEST_CASE("the move of a long chain is refused for a package in its middle") {
+    auto chain = text(two_strips);
+    for (int i = 1; i <= 200; ++i) {
+        chain += "package_name p" + std::to_string(i) + "\npriority " + std::to_string(1000 - i) + "\n";
+        for (int j = std::max(1, i - 8); j < i; ++j)
+            chain +=
+                "dependency_name d" + std::to_string(j) + "\ndependency_condition p" + std::to_string(j) + " = UP\n";
+    }
+    cluster_lab lab(chain);
+    for (int i = 1; i <= 200; ++i) {
+        REQUIRE(lab.say(cluster::package_switching{"p" + std::to_string(i), "", true}).accepted);
+        lab.run("p" + std::to_string(i), n1);
+    }
+    const cluster::package_move move{"p200", "n3"};
+    CHECK(policy::against_sending(lab.state, move).empty());
+    lab.state.alarms["p100 program_missing n3"].text = "/bin/p100 is missing";
+    CHECK_THAT(policy::against_sending(lab.state, move), Catch::Contains("p100"));
+}
+
 TEST_CASE("a needed package does not fail back to a node that is unfit for its follower") {
     cluster_lab lab(text(two_strips) +
                     "  node_name n3\n  failback_policy automatic\n"
