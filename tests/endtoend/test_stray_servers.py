@@ -37,7 +37,8 @@ class StrayServers(MainstayCase):
     def test_it_is_an_alarm_and_the_look_holds_up_no_start(self):
         self.assertEqual(self.lab.wait("an alarm", self.strays), [
             "node node2 has a part of package shop by itself, and the package does not run there: resource server "
-            "(init-script shop) is running. Stop it there, and switch off its start at boot"])
+            "(init-script shop) is running. Stop it there, and switch off its start at boot. "
+            "The node sees a repair within 30 s"])
         self.lab.run("node2", "touch", "/run/hang")
         self.lab.wait_process("node2", "sleep", "4711")
         self.lab.hactl("node3", "package", "move", "shop", "node2", limit_s=20)
