@@ -39,6 +39,8 @@ class Forming(MachinesCase):
     def test_a_join_that_needs_a_reboot_warns_of_a_server_that_would_start_then(self):
         self.form_as_the_readme_says()
         self.on("node2", "apt purge -y mainstay; dpkg -i mainstay_0*.deb; systemctl enable nginx")
+        # Until member_timeout is over, the cluster takes the former daemon for alive, and the name for taken.
+        self.until("node1", "hactl status | grep '^ *node2 '", "left")
         said = self.refused("node2", f"{self.join_line()} --bmc 10.77.0.12")
         self.assertIn("comes in after a reboot", said)
         self.assertIn("nginx.service starts at boot on node2", said)
