@@ -78,7 +78,9 @@ bool hears_us(const view& now, node_id other) {
 bool is_spared(const view& now, node_id other, const hearing& heard) {
     auto over = lease_proof_of(now.state.longest(now.times), duration{0}).total();
     if (now.at - now.clock.times_since > over) over = wait_for_lease(now, now.at, duration{0});
-    return heard.by_majority && !is_deaf(now, other, over);
+    // A voter that has just started, or is out of reach, has not said what it hears.
+    const bool may_be_heard = !heard.majority_is_deaf && is_deaf(now, other);
+    return (heard.by_majority || may_be_heard) && !is_deaf(now, other, over);
 }
 
 bool is_about_to_return(const view& now, node_id other) {
