@@ -291,7 +291,7 @@ struct send {
 };
 
 // The heartbeat thread appends its send time (8 bytes, little-endian microseconds), and repeats it
-// every `period` until the next one or until the core's last turn is T/2 old.
+// every `period` until the next one or until the core's last turn is T/2 old. Then it sends `machine_lives` instead.
 struct publish_beat {
     static constexpr const char* name_ = "publish_beat";
     bytes data;

@@ -204,6 +204,7 @@ void links::run() {
             me.send_beat(beat.data, waited, now, urgent);
             if (now >= me.next_beat) me.next_beat = std::max(me.next_beat + me.beat_period, now + me.beat_period / 2);
         }
+        if (!alive) me.say_that_machine_lives(beat.data, now);
         me.ping(now);
         // While the daemon's loop is late there is no beat to send, and publish() wakes this thread. If it looked again
         // and again, it would take the processor from that very loop.

@@ -154,6 +154,12 @@ void links::worker::send_beat(const bytes& published, duration waited, time_poin
     }
 }
 
+void links::worker::say_that_machine_lives(const bytes& published, time_point now) {
+    if (now < next_machine_lives) return;
+    next_machine_lives = now + beat_period / 2;
+    if (auto word = node::instead_of_beat(published); !word.empty()) everywhere({}, frame_kind::data, std::move(word));
+}
+
 bool links::worker::is_in_audience(const link& on, const std::string& peer) const {
     return !audience || on.names.size() <= limits::all_hear_all ||
            std::find(audience->begin(), audience->end(), peer) != audience->end();

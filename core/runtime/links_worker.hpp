@@ -122,6 +122,7 @@ struct links::worker {
     bool says_hello = true;
     time_point known_at = boot_now() + session_known;
     time_point next_beat = time_point::min();
+    time_point next_machine_lives = time_point::min();
     time_point next_status = time_point::min();
     time_point next_look = time_point::min();
     std::vector<char> buffer = std::vector<char>(datagram_max);
@@ -160,6 +161,7 @@ struct links::worker {
     void greet_on_fast_links(const std::string& to, const bytes& datagram);
     void beats_every(duration period, time_point now);
     void send_beat(const bytes& published, duration waited, time_point now, bool all);
+    void say_that_machine_lives(const bytes& published, time_point now);
     void serve(link& ready, time_point now);
     void woken_by(link& by, bool has_given, time_point now);
     bool read(link& from, time_point now);

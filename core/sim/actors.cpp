@@ -18,8 +18,8 @@ void world::perform(machine& where, node::output item) {
 
 // ---- network -----------------------------------------------------------------------------------------
 
-void world::transmit(machine& from, machine& to, const bytes& data, bool is_beat) {
-    if (!cables_.empty()) send_by_cable(from, to, data, is_beat);
+void world::transmit(machine& from, machine& to, const bytes& data, carried what) {
+    if (!cables_.empty()) send_by_cable(from, to, data, what == carried::beat);
     if (from.links_down || to.links_down || (!cuts_.empty() && cuts_.contains({from.name, to.name}))) {
         count("fault_cut_datagram");
         return;
@@ -43,12 +43,12 @@ void world::transmit(machine& from, machine& to, const bytes& data, bool is_beat
             count("fault_delay");
         }
         auto life = to.life;
-        after(delay, [this, &to, life, delay, data = data, &from, sender = from.daemon_life]() mutable {
+        after(delay, [this, &to, life, delay, what, data = data, &from, sender = from.daemon_life]() mutable {
             if (!to.power || to.life != life) return;
             // A late word of its former life says nothing of this one. Nor is one that took longer than T a sign of
             // life.
             bool in_time = to.daemon && delay <= to.daemon->times().member_timeout;
-            if (from.daemon_life == sender && in_time) note_hearing(to, from);
+            if (from.daemon_life == sender && in_time && what != carried::machine_lives) note_hearing(to, from);
             deliver(to, node::datagram{"net", std::move(data), from.name});
         });
     }
@@ -66,7 +66,7 @@ void world::note_hearing(machine& where, const machine& from) {
 void world::act(machine& where, const node::send& item) {
     for (auto& [name, other] : machines_) {
         if (name == where.name || (!item.to.empty() && item.to != name)) continue;
-        transmit(where, *other, item.data, false);
+        transmit(where, *other, item.data, carried::message);
     }
 }
 
@@ -89,9 +89,16 @@ void world::beat_fires(machine& where, std::uint64_t life) {
     if (where.beats != life || !where.daemon) return;
     after(where.beat_period, [this, &where, life] { beat_fires(where, life); });
     if (where.stands_since) return;
-    if (now_ - where.last_turn >= where.beat_stale) return;      // the core hangs: silence says so
-    if (now_ < where.paused_until && dice_.chance(0.5)) return;  // a pause may stop the whole process
+    const bool thread_runs = now_ < where.core_stalls_until;
+    if (now_ - where.last_turn >= where.beat_stale) return thread_runs ? say_that_machine_lives(where) : void();
+    if (!thread_runs && now_ < where.paused_until && dice_.chance(0.5)) return;  // a pause may stop the whole process
     send_beat(where);
+}
+
+void world::say_that_machine_lives(machine& where) {
+    const auto word = node::instead_of_beat(where.beat);
+    for (auto& [name, other] : machines_)
+        if (name != where.name && !word.empty()) transmit(where, *other, word, carried::machine_lives);
 }
 
 void world::send_beat(machine& where) {
@@ -100,7 +107,7 @@ void world::send_beat(machine& where) {
     bool to_all = !audience || machines_.size() <= limits::all_hear_all;
     for (auto& [name, other] : machines_)
         if (name != where.name && (to_all || std::count(audience->begin(), audience->end(), name) > 0))
-            transmit(where, *other, data, true);
+            transmit(where, *other, data, carried::beat);
 }
 
 // ---- disk --------------------------------------------------------------------------------------------

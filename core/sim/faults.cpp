@@ -117,6 +117,13 @@ void fault_source::pause_guest(dice random) {
     world_.pause_guest(name, random_.between(duration{200'000}, duration{15'000'000}));
 }
 
+void fault_source::stall_core(dice random) {
+    random_ = random;
+    world_.count("fault_core_stalls");
+    auto name = somebody();
+    world_.stall_core(name, random_.between(duration{500'000}, duration{6'000'000}));
+}
+
 void fault_source::service_kill() {
     world_.count("fault_service_kill");
     world_.kill_service(somebody());

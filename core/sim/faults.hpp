@@ -37,6 +37,7 @@ public:
     // Removes a machine from the cluster, wipes its store, and adds it as a new node. Each call does one step.
     void change_members(dice random);
     void pause_guest(dice random);
+    void stall_core(dice random);
     void blink(dice random);
     // The switch restarts. Its ports come back seconds apart, and some go down once more.
     void restart_switch(dice random);

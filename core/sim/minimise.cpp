@@ -63,11 +63,12 @@ private:
 
     [[nodiscard]] std::vector<std::uint64_t> remaining() const {
         std::vector<std::uint64_t> list;
-        for (auto first : {std::uint64_t{1}, run_plan::beside + 1, run_plan::placing + 1, run_plan::apart + 1,
-                           run_plan::storing + 1, run_plan::stopping + 1, run_plan::linking + 1,
-                           run_plan::forgetting + 1, run_plan::noise + 1, run_plan::members + 1, run_plan::guests + 1,
-                           run_plan::blinking + 1, run_plan::flurries + 1, run_plan::sizes + 1, run_plan::holding + 1,
-                           run_plan::firewalls + 1, run_plan::tie_breaks + 1, run_plan::switch_restarts + 1})
+        for (auto first :
+             {std::uint64_t{1}, run_plan::beside + 1, run_plan::placing + 1, run_plan::apart + 1, run_plan::storing + 1,
+              run_plan::stopping + 1, run_plan::linking + 1, run_plan::forgetting + 1, run_plan::noise + 1,
+              run_plan::members + 1, run_plan::guests + 1, run_plan::blinking + 1, run_plan::flurries + 1,
+              run_plan::sizes + 1, run_plan::holding + 1, run_plan::firewalls + 1, run_plan::tie_breaks + 1,
+              run_plan::switch_restarts + 1, run_plan::stalls + 1})
             for (auto i = first; i < first + best_.result.faults; ++i)
                 if (!best_.plan.without.contains(i) && (first == 1 || !best_.plan.is_drill())) list.push_back(i);
         for (std::uint64_t node = 1; node <= best_.result.nodes && best_.result.happened.contains("fault_upgrade");

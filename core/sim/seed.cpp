@@ -189,6 +189,7 @@ private:
         if (has_firewalls()) also(&fault_source::close_firewall, run_plan::firewalls, 0.4, 3'144'134'277ULL);
         if (changes_tie_break()) also(&fault_source::change_tie_break, run_plan::tie_breaks, 0.5, 1'013'904'243ULL);
         if (restarts_switch()) also(&fault_source::restart_switch, run_plan::switch_restarts, 0.3, 2'654'435'761ULL);
+        if (cores_stall()) also(&fault_source::stall_core, run_plan::stalls, 0.5, 2'246'822'519ULL);
     }
 
     // Each kind has dice of its own, so that a new kind changes nothing about the others.
@@ -221,6 +222,11 @@ private:
     [[nodiscard]] bool restarts_switch() const {
         constexpr std::array<std::uint64_t, 7> some{3, 15, 17, 18, 21, 27, 32};
         return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 41) > 0;
+    }
+
+    [[nodiscard]] bool cores_stall() const {
+        constexpr std::array<std::uint64_t, 8> some{2, 9, 13, 19, 21, 23, 26, 32};
+        return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 43) > 0;
     }
 
     // In a quarter of the seeds, none of those with faults beside others.
@@ -684,6 +690,7 @@ const std::set<std::string>& expected_counts() {
                                              "fault_server_stays",
                                              "fault_slow_stop",
                                              "fault_switch_restart",
+                                             "fault_core_stalls",
                                              "mark_cut_off",
                                              "fault_upgrade",
                                              "fault_downgrade",

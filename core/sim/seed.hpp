@@ -47,6 +47,8 @@ struct run_plan {
     // Arbitrators that are added, replaced or removed.
     static constexpr std::uint64_t tie_breaks = 17'000;
     static constexpr std::uint64_t switch_restarts = 18'000;
+    // Daemons that stand still while their heartbeat threads go on.
+    static constexpr std::uint64_t stalls = 19'000;
     std::set<std::uint64_t> without;  // faults left out, counted from 1
     std::set<std::string> calm;       // kinds of weather left out, as weather_kinds() names them
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit

@@ -154,7 +154,7 @@ void world::boot_daemon(machine& where, bool machine_booted) {
     where.beating = false;
     where.hears.clear();
     where.links_told = false;
-    where.paused_until = duration{0};
+    where.paused_until = where.core_stalls_until = duration{0};
     where.last_turn = now_;
     where.checked_commit = 0;
     where.checked_snapshot = 0;
@@ -328,6 +328,13 @@ void world::pause_daemon(const std::string& name, duration how_long) {
         for (auto& item : waiting)
             if (where.daemon_life == life && where.daemon) step(where, item);
     });
+}
+
+void world::stall_core(const std::string& name, duration how_long) {
+    auto& where = at(name);
+    if (!where.daemon || now_ < where.paused_until) return;
+    pause_daemon(name, how_long);
+    where.core_stalls_until = where.paused_until;
 }
 
 void world::pause_guest(const std::string& name, duration how_long) {

@@ -87,6 +87,8 @@ public:
     // Installs software that reads entries up to this feature level (D2). A running daemon is not affected.
     void install(const std::string& name, std::uint32_t feature_level);
     void pause_daemon(const std::string& name, duration how_long);
+    // Only the core stands still. The heartbeat thread goes on.
+    void stall_core(const std::string& name, duration how_long);
     // A virtual machine that is paused or moved: nothing of it runs, and its clock does not count the time.
     void pause_guest(const std::string& name, duration how_long);
     void cut(const std::string& from, const std::string& to, bool cut);  // one way
@@ -278,7 +280,8 @@ private:
     void guard_checks(machine& where, std::uint64_t life);
     void look_at_lease(machine& where);
     void guest_goes_on(machine& where, duration paused);
-    void transmit(machine& from, machine& to, const bytes& data, bool is_beat);
+    enum class carried { message, beat, machine_lives };
+    void transmit(machine& from, machine& to, const bytes& data, carried what);
     void send_by_cable(machine& from, machine& to, const bytes& data, bool is_beat);
     void send_next_frame(machine& from, machine& to);
     void pass_one(const std::string& from, duration pace);
@@ -297,6 +300,7 @@ private:
     void check_single_owner();
     void check_neighbours(const std::map<std::string, std::string>& owners);
     bool may_ignore(const std::string& one, const std::string& other);
+    void say_that_machine_lives(machine& where);
     void note_hearing(machine& where, const machine& from);
     void check_request_counted(const node::happened& item);
     void check_request_answered(const node::admin_done& item);

@@ -146,6 +146,7 @@ void interpreter::command(const words& said) {
     if (verb == "start") return world().start_daemon(name);
     if (verb == "install") return world().install(name, static_cast<std::uint32_t>(std::stoul(said.at(2))));
     if (verb == "pause") return world().pause_daemon(name, time_of(said.at(2)));
+    if (verb == "stall") return world().stall_core(name, time_of(said.at(2)));
     if (verb == "pause-guest" && said.back() == "too-long") world().allows_two_owners = true;
     if (verb == "pause-guest") return world().pause_guest(name, time_of(said.at(2)));
     if (verb == "kill-service") return world().kill_service(name, said.size() > 2 ? said[2] : std::string());

@@ -154,7 +154,7 @@ constexpr std::array cluster_table{
         .unless_default(),
     row<&cluster_config::daemon_restart_time, time_span<0, longest_wait>>(
         section::cluster, "daemon_restart_time", counts::at_once,
-        "how long a node keeps its packages while its mainstayd restarts"),
+        "how long a node keeps its packages while its mainstayd restarts or stands still"),
     row<&cluster_config::on_quorum_loss, one_of<quorum_loss_words>>(
         section::cluster, "on_quorum_loss", counts::at_once,
         "reset or halt: what a node with packages does when its lease ends"),

@@ -117,6 +117,16 @@ time_point network_settles_at(const view& now, const consensus::tie_wanted& want
     return links_back + std::max(ports_differ, now.times.member_timeout + 2 * configured_delay(now, wanted.kind));
 }
 
+// A daemon that stands still gets its time, unless our own lease can end. It may go on just when the network fails, and
+// then begins its own tie. So a node that comes second waits for its whole turn afterwards. A node that comes first
+// looks again soon, and is not held up once the daemon is heard.
+time_point daemon_has_had_its_time_at(const view& now, const consensus::tie_wanted& wanted, duration turn) {
+    auto until = time_point::min();
+    for (auto id : wanted.silent) until = std::max(until, daemon_is_awaited_until(now, id));
+    if (until <= now.at || !lease_is_endless(now)) return time_point::min();
+    return turn.count() > 0 ? until + turn : std::min(until, now.at + now.times.heartbeat_interval);
+}
+
 // When the leadership is handed on, the election looks like a tie until the other voters have answered. A real tie may
 // begin a little before member_timeout is over.
 bool is_missed(const view& now, node_id id) { return now.heard.silent(id, {}, now.at, now.times.member_timeout / 2); }
@@ -277,7 +287,8 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             tell_of_tie(now, wanted);
         }
         const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
-        found->again = std::max({found->again, from + wait, half_stands_at(now, wanted)});
+        found->again = std::max(
+            {found->again, from + wait, half_stands_at(now, wanted), daemon_has_had_its_time_at(now, wanted, wait)});
         if (is_new && wanted.kind == consensus::tie_break::proof && wait.count() > 0)
             for (auto target : wanted.silent)
                 if (is_missed(now, target)) let_devices_notice_outage(now, target);

@@ -244,7 +244,8 @@ policy::view leader::look(const view& now, time_point& look_again) const {
     auto limit = now.times.member_timeout;
     auto together = std::max(together_since(now), now.clock.started_at) + limit;
     for (const auto& [id, item] : now.state.nodes) {
-        auto judge_after = std::max(now.clock.judge_after, former_pace_ends(now, id, item.boot));
+        auto judge_after =
+            std::max({now.clock.judge_after, former_pace_ends(now, id, item.boot), daemon_is_awaited_until(now, id)});
         bool unseen = item.status == cluster::node_status::unseen;
         if (unseen && founders_come(now)) seen.founders_come_until = now.self.founded_at + limit;
         if (id == now.self.id) {

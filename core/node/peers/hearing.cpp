@@ -146,6 +146,16 @@ time_point port_is_awaited_until(const view& now, node_id other) {
     return halts ? together + ports_differ : std::min(together + ports_differ, heard + now.times.lease);
 }
 
+time_point daemon_is_awaited_until(const view& now, node_id other) {
+    const auto* known = now.heard.find(other);
+    if (known == nullptr || known->machine_lived <= known->heard) return time_point::min();
+    return std::min(known->machine_lived, known->heard + now.times.daemon_restart_time) + now.times.member_timeout;
+}
+
+bool daemon_stands_still(const view& now, node_id other) {
+    return daemon_is_awaited_until(now, other) > now.at && now.is_silent(other);
+}
+
 // Such a node can neither vote in a tie nor run anything.
 bool is_joining(const view& now, node_id id) {
     auto logged = now.state.nodes.find(id);

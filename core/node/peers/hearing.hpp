@@ -28,6 +28,11 @@ inline constexpr duration ports_differ{10'000'000};
 // Until then `other` may only be waiting for its switch port: a majority has found each other again after an outage of
 // the network, and that node was not heard since. min() if there is no sign of that.
 [[nodiscard]] time_point port_is_awaited_until(const view& now, node_id other);
+// Until then `other` does not count as lost, because its machine says that only the daemon stands still (D9). min() if
+// it has not said so since it was last heard.
+[[nodiscard]] time_point daemon_is_awaited_until(const view& now, node_id other);
+// No beats of `other` come, and it is waited for.
+[[nodiscard]] bool daemon_stands_still(const view& now, node_id other);
 // The node has started again, and the log does not have that start yet.
 [[nodiscard]] bool is_joining(const view& now, node_id id);
 // The cluster was certified to go on without that node, and the node still has its own log (R5).

@@ -1,6 +1,7 @@
 #include "node/peers/peers.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace mainstay::node {
 
@@ -23,6 +24,12 @@ bool peers::heard(node_id from, boot_id boot, const std::string& link, time_poin
     known.links[link] = now;
     if (link != relay_link) known.heard_direct = now;
     return true;
+}
+
+bool peers::machine_lives(node_id from, boot_id boot, time_point now) {
+    auto found = peers_.find(from);
+    if (found == peers_.end() || found->second.boot != boot || found->second.heard == time_point::min()) return false;
+    return std::exchange(found->second.machine_lived, now) <= found->second.heard;
 }
 
 void peers::note_kernel(node_id from, boot_id boot, bool is_another) {

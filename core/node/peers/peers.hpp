@@ -28,6 +28,7 @@ struct peer {
     time_point resumed = time_point::min();        // like `steady`, but a gap of some beats counts too
     time_point parted = time_point::min();         // since when its history is another one
     time_point outdated = time_point::min();       // our clock, the last datagram of an older life
+    time_point machine_lived = time_point::min();  // our clock, its last `machine_lives`
     boot_id repeated;                              // a later life with an old store uses this number again
     time_point heard_direct = time_point::min();   // like `heard`, but not through another node
     std::map<std::string, time_point> links;       // the same per link
@@ -41,7 +42,7 @@ struct peer {
         return last_received != time_point::min() && now - last_received <= limit;
     }
     MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, resumed, parted, outdated,
-                    repeated, heard_direct, links, echo, echo_received, last, last_received, clock)
+                    machine_lived, repeated, heard_direct, links, echo, echo_received, last, last_received, clock)
 };
 
 struct foreign_node {
@@ -70,6 +71,8 @@ public:
     // Returns false for a datagram of an older life than one already heard; it counts for nothing. A silence longer
     // than `gap` counts as a gap.
     bool heard(node_id from, boot_id boot, const std::string& link, time_point now, duration gap);
+    // Returns true for the first such word since that life was last heard.
+    bool machine_lives(node_id from, boot_id boot, time_point now);
     // The clock of that life of the peer, or nullptr if that life is not the newest that was heard.
     [[nodiscard]] sender_clock* clock_of(node_id from, boot_id boot);
     void told_lineage(node_id from, bool ours, time_point now);

@@ -240,6 +240,12 @@ std::optional<received> transport::admit(turn& now, peers& heard, opened item, c
     bool stranger = !ours || message.cluster != ours || message.from == now.self.id || !message.from ||
                     (unknown && !fed) || speaks_for_another(now.state, message);
     if (stranger || repeats_a_life(now, heard, message)) return now.out.drop(), std::nullopt;
+    if (std::holds_alternative<machine_lives>(message.body)) {
+        if (heard.machine_lives(message.from, message.boot, now.at))
+            now.out.say("warning",
+                        "the daemon of " + name_of_node(now, message.from) + " stands still, but its machine lives");
+        return std::nullopt;
+    }
     // We take no beats of a node that we do not know, so they say nothing about the age of the log that it brings.
     bool late = !fed && came_late(now, heard, item, came.link, came.at);
     if (late && delays_election(message.body)) return now.out.drop(), std::nullopt;

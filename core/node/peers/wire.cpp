@@ -31,6 +31,13 @@ bytes beat_to_send(const bytes& published, duration waited, time_point sent) {
     return data;
 }
 
+bytes instead_of_beat(const bytes& published) {
+    auto message = decode<envelope>(published);
+    if (!message || !std::holds_alternative<beat>(message->body)) return {};
+    message->body = machine_lives{};
+    return encode(*message);
+}
+
 std::optional<opened> open_datagram(std::string_view data) {
     opened out;
     codec::reader reader(data);

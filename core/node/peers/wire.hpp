@@ -147,6 +147,13 @@ struct log_stall {
     MAINSTAY_FIELDS(behind, decides_nothing)
 };
 
+// D9: the heartbeat thread sends this in place of the beats while the core has no turn. It is no beat: it renews no
+// lease, and delays no election. It only gives the node more time before it counts as lost.
+struct machine_lives {
+    static constexpr const char* name_ = "machine_lives";
+    MAINSTAY_FIELDS()
+};
+
 // D5: a node that hears both sides of a broken path passes on what one sends to the other, one hop.
 struct relay {
     static constexpr const char* name_ = "relay";
@@ -194,7 +201,7 @@ struct validation_answer {
 using wire_body =
     std::variant<beat, consensus::message, submit, form_hello, form_log, fragment, relay, join_offer, program_question,
                  program_answer, validation_question, validation_answer, founding_question, founding_promise,
-                 report_message, pieces_question, pieces_answer, log_stall>;
+                 report_message, pieces_question, pieces_answer, log_stall, machine_lives>;
 
 struct envelope {
     mainstay::cluster_id cluster;  // 0 = not formed
@@ -211,6 +218,8 @@ void append_send_time(bytes& data, time_point sent);
 // Prepares a published beat that is sent `waited` later: the ages in it grow by that time. Without this, its word about
 // a silent node would count for up to one beat period too long.
 [[nodiscard]] bytes beat_to_send(const bytes& published, duration waited, time_point sent);
+// The `machine_lives` of the node that has published this beat. Empty if the node is in no cluster.
+[[nodiscard]] bytes instead_of_beat(const bytes& published);
 
 struct opened {
     envelope message;

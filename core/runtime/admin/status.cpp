@@ -84,7 +84,8 @@ private:
     // After a power failure of all nodes, the log calls a node up until the first leader has missed it.
     [[nodiscard]] bool is_unheard(node_id id) const {
         const auto* known = core_.heard().find(id);
-        return (known == nullptr || known->heard == time_point::min()) && !present(id);
+        return ((known == nullptr || known->heard == time_point::min()) && !present(id)) ||
+               daemon_stands_still(core_.look(now_), id);
     }
 
     [[nodiscard]] bool has_no_news_of(node_id id) const {

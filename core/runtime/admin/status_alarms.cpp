@@ -52,6 +52,7 @@ public:
             alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         add_stall(alarms);
         add_waiting_reports(alarms);
+        add_daemons_that_stand_still(alarms);
         add_changing_links(alarms);
         add_unanswered_links(alarms);
         add_unreached_packages(alarms);
@@ -222,6 +223,18 @@ private:
                         node::causes_of_a_stall;
             if (id == core_.self() && is_unheard)
                 text = item.name + " hears the leader, but the leader does not hear it. Look at the firewalls of both";
+            alarms.push_back({{"severity", "critical"}, {"since", nullptr}, {"text", std::move(text)}});
+        }
+    }
+
+    void add_daemons_that_stand_still(json& alarms) const {
+        const auto seen = core_.look(now_);
+        for (const auto& [id, item] : state_.nodes) {
+            if (item.status != cluster::node_status::up || !daemon_stands_still(seen, id)) continue;
+            auto text = "the daemon of " + item.name +
+                        " stands still, but its machine lives. Nobody watches its packages. It counts as lost when "
+                        "daemon_restart_time is over";
+            if (is_fresh()) text += ". To end the wait: hactl node fence " + item.name;
             alarms.push_back({{"severity", "critical"}, {"since", nullptr}, {"text", std::move(text)}});
         }
     }
