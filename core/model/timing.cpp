@@ -143,7 +143,7 @@ std::string explain(const timings& t) {
         return whole ? duration_text(value) : fmt::format("{:g}ms", static_cast<double>(value.count()) / 1e3);
     };
     auto out = fmt::format(
-        "member timeout  {:>9}  a node that stalls so long counts as dead: raise it if machines swap or pause\n"
+        "member timeout  {:>9}  a machine that stalls so long counts as dead: raise it if yours swap or pause\n"
         "heartbeat       {:>9}\n",
         text(t.member_timeout), text(t.heartbeat_interval));
     out += fmt::format(

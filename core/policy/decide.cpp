@@ -581,7 +581,7 @@ bool view::same_but_later(const view& other) const {
            looked_too_early == other.looked_too_early && lost_for_sure == other.lost_for_sure &&
            heard_dead == other.heard_dead && dead_after == other.dead_after && fence_again == other.fence_again &&
            fence_tries == other.fence_tries && heard_by_majority == other.heard_by_majority &&
-           cut_off == other.cut_off && unreached == other.unreached &&
+           cut_off == other.cut_off && standing_still == other.standing_still && unreached == other.unreached &&
            founders_come_until == other.founders_come_until && unheard_since_asked == other.unheard_since_asked;
 }
 

@@ -120,11 +120,15 @@ private:
                                    {{"target", node.name}, {"said", "the wait for a late fence is over"}}});
     }
 
+    [[nodiscard]] bool can_fence(node_id id, const cluster::node_state& node) const {
+        return node.status == node_status::up && !is_set(seen_.silent, id) && !seen_.standing_still.contains(id) &&
+               !state_.too_old(id);
+    }
+
     [[nodiscard]] bool executor_lives(const cluster::fence_request& request) const {
         auto found = state_.nodes.find(request.executor);
-        return found != state_.nodes.end() && found->second.status == node_status::up &&
-               found->second.boot == request.executor_boot && !is_set(seen_.silent, request.executor) &&
-               !state_.too_old(request.executor);
+        return found != state_.nodes.end() && found->second.boot == request.executor_boot &&
+               can_fence(found->first, found->second);
     }
 
     // The leader tries first. After each failed try the next living node takes over, because it may reach a device that
@@ -133,9 +137,7 @@ private:
         std::vector<node_id> able;
         if (seen_.self != target && state_.nodes.contains(seen_.self)) able.push_back(seen_.self);
         for (const auto& [id, node] : state_.nodes)
-            if (id != target && id != seen_.self && node.status == node_status::up && !is_set(seen_.silent, id) &&
-                !state_.too_old(id))
-                able.push_back(id);
+            if (id != target && id != seen_.self && can_fence(id, node)) able.push_back(id);
         if (able.empty()) return {};
         // A halted node has no vote. Its proof would break no tie, so the other voter would cut the power once more.
         std::stable_partition(able.begin(), able.end(), [&](node_id id) {

@@ -1,6 +1,6 @@
 // The heartbeat thread (architecture.md section 4): all links of this node, sealing, the beat.
-// It repeats the core's beat template with its own send time, and falls silent when the core's last
-// turn is too old. Received data goes to the core as it is opened; only the first copy counts.
+// It repeats the core's beat template with its own send time, and says only that the machine lives when the core's
+// last turn is too old. Received data goes to the core as it is opened; only the first copy counts.
 #pragma once
 
 #include <functional>

@@ -141,11 +141,7 @@ void links::worker::open_needed_links(time_point now) {
 void links::worker::send_beat(const bytes& published, duration waited, time_point now, bool all) {
     auto sealed = sealing.seal(frame_kind::beat, node::beat_to_send(published, waited, boot_now()));
     for (auto& item : list) {
-        bool due = now + beat_period / 4 >= item->next_beat;
-        if (!due && !(all && !item->slow)) continue;
-        // By the same clock as the beats: one that came late must not make the next one look early, and be left out.
-        auto period = std::min(item->beat_period, std::max(beat_period, item->shortest_period));
-        if (due) item->next_beat = std::max(item->next_beat + period, now + period / 2);
+        if (!takes_turn(*item, now) && !(all && !item->slow)) continue;
         for (auto end : audience_on(*item)) {
             put(*item, end, send_kind::beat, sealed);
             if (now < known_at && !item->slow) greet(*item, end);
@@ -154,10 +150,27 @@ void links::worker::send_beat(const bytes& published, duration waited, time_poin
     }
 }
 
+// On a slow line it takes the place of a beat, so that no queue builds up.
 void links::worker::say_that_machine_lives(const bytes& published, time_point now) {
     if (now < next_machine_lives) return;
     next_machine_lives = now + beat_period / 2;
-    if (auto word = node::instead_of_beat(published); !word.empty()) everywhere({}, frame_kind::data, std::move(word));
+    auto word = node::instead_of_beat(published);
+    if (word.empty()) return;
+    auto sealed = sealing.seal(frame_kind::data, std::move(word));
+    for (auto& item : list) {
+        // The first real beat must not have to wait, so a network does not count this as one.
+        if (item->slow && !takes_turn(*item, now)) continue;
+        for (auto end : audience_on(*item)) put(*item, end, send_kind::beat, sealed);
+    }
+}
+
+// True if a beat is due on that link. The next one is then due a period later.
+bool links::worker::takes_turn(link& on, time_point now) const {
+    if (now + beat_period / 4 < on.next_beat) return false;
+    // By the same clock as the beats: one that came late must not make the next one look early, and be left out.
+    auto period = std::min(on.beat_period, std::max(beat_period, on.shortest_period));
+    on.next_beat = std::max(on.next_beat + period, now + period / 2);
+    return true;
 }
 
 bool links::worker::is_in_audience(const link& on, const std::string& peer) const {

@@ -161,6 +161,7 @@ struct links::worker {
     void greet_on_fast_links(const std::string& to, const bytes& datagram);
     void beats_every(duration period, time_point now);
     void send_beat(const bytes& published, duration waited, time_point now, bool all);
+    bool takes_turn(link& on, time_point now) const;
     void say_that_machine_lives(const bytes& published, time_point now);
     void serve(link& ready, time_point now);
     void woken_by(link& by, bool has_given, time_point now);

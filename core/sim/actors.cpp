@@ -19,7 +19,7 @@ void world::perform(machine& where, node::output item) {
 // ---- network -----------------------------------------------------------------------------------------
 
 void world::transmit(machine& from, machine& to, const bytes& data, carried what) {
-    if (!cables_.empty()) send_by_cable(from, to, data, what == carried::beat);
+    if (!cables_.empty()) send_by_cable(from, to, data, what != carried::message);
     if (from.links_down || to.links_down || (!cuts_.empty() && cuts_.contains({from.name, to.name}))) {
         count("fault_cut_datagram");
         return;

@@ -260,6 +260,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         seen.silent[id] = silent && !heard.by_majority && !grace && heard.majority_is_deaf;
         if (item.status == cluster::node_status::up) {
             if (silent) seen.unheard.insert(id);
+            if (daemon_stands_still(now, id)) seen.standing_still.insert(id);
             look_again = std::min(look_again, heard.changes);
             // A leader that is leaving has no vote any more, but what it hears still counts.
             if (!silent) look_again = std::min(look_again, now.heard.find(id)->heard + limit + duration{1});
