@@ -38,6 +38,15 @@ bool depends_on_order_of_halts(const policy::forecast& seen) {
            std::count_if(seen.entries.begin(), seen.entries.end(), is_by_count) > (may_not_wait ? 0 : 1);
 }
 
+// Its own clients are halted because it has to leave, but what it needs is back before they have ended.
+bool escapes_its_halt(const policy::forecast& seen, const std::string& package) {
+    auto says = [&seen](const std::string& words) {
+        return std::any_of(seen.entries.begin(), seen.entries.end(),
+                           [&words](const auto& entry) { return entry.text.find(words) != std::string::npos; });
+    };
+    return says("needs " + package + ", which leaves: needs ") && !says("halt " + package + " on ");
+}
+
 }  // namespace
 
 std::string drill::configuration_from(std::string text) {
@@ -350,6 +359,7 @@ void drill::expect_as_foreseen(const policy::forecast& seen) {
         auto is_it = [&halt](const auto& entry) { return entry.text.starts_with(halt); };
         const bool has_stayed = !item.after || seen.after.node_name(item.after) != place_of(item.name);
         if (has_stayed && std::any_of(seen.entries.begin(), seen.entries.end(), is_it)) return;
+        if (escapes_its_halt(seen, item.name)) return;
     }
     if (depends_on_order_of_halts(seen)) return;
     for (const auto& item : seen.packages) {
