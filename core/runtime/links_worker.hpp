@@ -62,11 +62,13 @@ struct peer_record {
     session_id session{};  // of the newest datagram over this link ...
     std::uint64_t counter = 0;
 
+    static constexpr unsigned unanswered_max = 5;  // a link may lose so many pings in a row
+
     // The answer to the newest ping may still be on its way.
     [[nodiscard]] bool works_both_ways() const { return pings_since_answer && *pings_since_answer <= 1; }
-    [[nodiscard]] bool has_answered_lately() const { return pings_since_answer && unanswered <= 5; }
+    [[nodiscard]] bool has_answered_lately() const { return pings_since_answer && unanswered <= unanswered_max; }
     [[nodiscard]] bool gives_no_answer(time_point now) const {
-        return unanswered > 5 && now - unanswered_since > duration{10'000'000};
+        return unanswered > unanswered_max && now - unanswered_since > duration{10'000'000};
     }
 };
 
