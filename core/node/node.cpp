@@ -156,6 +156,7 @@ bool node::apply_committed(turn& now, bool replay) {
 
 void node::applied(turn& now, const applied_entry& done, bool replay) {
     if (done.outcome.configuration_changed) configuration_is_new(now);
+    if (done.outcome.configuration_changed && done.command) clock_.date_change(now.state.applied, done.command->when);
     if (done.outcome.links_changed) links_.configuration_is_new();
     if (std::holds_alternative<consensus::boot_entry>(done.entry.body)) times_are_new();
     if (replay) return;

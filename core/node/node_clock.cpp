@@ -27,6 +27,12 @@ void node_clock::take_times(const timings& newer, log_index applied) {
     }
 }
 
+void node_clock::date_change(log_index applied, wall_time made) {
+    const duration age{at.wall.us - made.us};
+    // For a change in this daemon's own life, a wall clock that is ahead must not shorten the wait.
+    if (applied == paced_from && age > at.now - started_at) paced_since -= std::min(age, paced_since - at.now);
+}
+
 duration node_clock::pace() const {
     return former_interval.count() > 0 ? std::min(former_interval, times.heartbeat_interval) : times.heartbeat_interval;
 }

@@ -29,6 +29,8 @@ struct node_clock {
     // True if this node was late itself. Then it listens again before it judges others.
     bool begin_turn(moment now);
     void take_times(const timings& newer, log_index applied);
+    // A new daemon reads old entries. The wait for the new pace counts from when the entry was made.
+    void date_change(log_index applied, wall_time made);
     // The time between two beats, and between two copies of a message.
     [[nodiscard]] duration pace() const;
     void note_wall_clock(node_id of, duration difference);
