@@ -181,12 +181,12 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
             return item.name() + (moving.empty() && loses_any ? " would be halted too, and stay down"
                                                               : " would have to make room, and has nowhere to go");
     if (auto why = why_unreachable(made); !why.empty()) return why;
-    return why_others_stay_down(after, made, left);
+    return why_others_stay_down(after, made, left, moving);
 }
 
 // A fault also halts packages on the nodes that are left: they need one that moves, or they make room for it.
-std::string examiner::why_others_stay_down(cluster::state& after, const plan& made,
-                                           const std::set<node_id>& left) const {
+std::string examiner::why_others_stay_down(cluster::state& after, const plan& made, const std::set<node_id>& left,
+                                           const std::set<std::string>& moving) const {
     if (!as_it_is_) as_it_is_.emplace(state_);
     auto halted = restarted_in(made, *as_it_is_);
     for (const auto& item : made.all())
@@ -204,6 +204,10 @@ std::string examiner::why_others_stay_down(cluster::state& after, const plan& ma
         if (!item.where) return name + " would be halted too, and stay down";
         if (auto why = why_not_there(last, item); !why.empty()) return why;
     }
+    // A halted package may start again on another node, and take the place that `made` had for a moving one.
+    for (const auto& name : moving)
+        if (const auto* item = last.find(name); item != nullptr && !item->where)
+            return name + " would have nowhere to go when other packages have started again";
     return {};
 }
 
