@@ -16,7 +16,8 @@ constexpr std::array kinds{
     event_kind{"node_joined", severity::info,
                "a node takes part: it is new, or has booted, or its daemon has restarted"},
     event_kind{"node_lost", severity::alarm,
-               "neither the leader nor a majority of the voters has heard a node for member_timeout"},
+               "neither the leader nor a majority of the voters has heard a node for member_timeout; for longer if "
+               "only its daemon stands still"},
     event_kind{"former_lease_over", severity::info, "the lease was made shorter, and the longer one has run out"},
     event_kind{"node_stopping", severity::info, "the service of a node that was halted already is being stopped"},
     event_kind{"node_left", severity::info, "a node that was halted or stopped in good order is silent: no alarm"},
@@ -114,7 +115,8 @@ constexpr std::array kinds{
     event_kind{"active_twice", severity::alarm,
                "a package ran on a node when another one was told to start it: if both have written data, compare it"},
     event_kind{"program_missing", severity::alarm,
-               "a node lacks a script, a program or a free port for a package, and could not run it; or has it again"},
+               "a node lacks a script, a program, an interface or a free port for a package, and could not run it; or "
+               "has it again"},
     event_kind{"unit_unlocked", severity::alarm,
                "a node could not lock the systemd unit of a package; or has locked it now"},
     event_kind{"clock_off", severity::alarm,

@@ -295,6 +295,7 @@ void machine_watch::look_for_missing_programs() {
             *missing = missing_plugins(*config, places.node, places.plugin_dir);
             missing->merge(programs);
             missing->merge(mounts_bound_to_fail(*config, places.node, begun));
+            missing->merge(addresses_bound_to_fail(*config, places.node, host_addresses()));
             *at_boot = disks_in_fstab(*config, places.node);
             for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));
         },

@@ -1,6 +1,7 @@
 #include "runtime/stray_parts.hpp"
 
 #include <fmt/core.h>
+#include <net/if.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
@@ -112,6 +113,21 @@ bool is_run_too_full() {
                                              (room.f_files > 0 && room.f_ffree == 0));
 }
 
+std::string against_address(const package_config& package, const std::string& subnet, const std::string& interface,
+                            const std::vector<host_address>& here) {
+    if (!interface.empty())
+        return ::if_nametoindex(interface.c_str()) == 0 && errno == ENODEV ? interface + " does not exist" : "";
+    const auto parsed = parse_subnet(subnet);
+    if (!parsed || here.empty()) return {};
+    const auto network = to_string(network_of(*parsed));
+    auto is_it = [&network](const auto& item) { return item.subnet == network; };
+    auto is_on_it = [&parsed](const auto& item) { return contains(*parsed, item.address); };
+    const auto& monitored = package.monitored_subnets;
+    if (std::any_of(monitored.begin(), monitored.end(), is_it) || std::any_of(here.begin(), here.end(), is_on_it))
+        return {};
+    return "none has an address in " + network;
+}
+
 }  // namespace
 
 mounted_devices read_mounted_devices(const std::string& mountinfo) {
@@ -214,6 +230,26 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
         for (const auto& item : programs) looks[node].seen[item.path] = look_at_program(item.path);
         for (const auto& wrong : judge_programs(config, programs, looks))
             if (wrong.severity == problem::level::error && !found.contains(package)) found[package] = wrong.message;
+    }
+    return found;
+}
+
+std::map<std::string, std::string> addresses_bound_to_fail(const configuration& config, const std::string& node,
+                                                           const std::vector<host_address>& here) {
+    std::map<std::string, std::string> found;
+    for (const auto& package : config.packages) {
+        // A script or a needed package may make the interface.
+        if (!package.may_run_on(node) || !package.external_pre_scripts.empty() || !package.dependencies.empty())
+            continue;
+        auto look = [&](const std::string& address, const std::string& subnet, const std::string& interface) {
+            if (const auto why = against_address(package, subnet, interface, here); !why.empty())
+                found.emplace(package.name, fmt::format("{} has no interface on {}: {}", address, node, why));
+        };
+        for (const auto& item : package.addresses) look(item.address, item.subnet, {});
+        for (const auto& item : package.resources) {
+            if (address_of(item).empty()) break;  // so may another resource
+            look(address_of(item), subnet_named_by(item), interface_named_for(item, node));
+        }
     }
     return found;
 }

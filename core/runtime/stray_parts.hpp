@@ -39,6 +39,11 @@ using mounted_devices = std::map<std::string, std::string>;
 [[nodiscard]] std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
                                                                  const std::string& plugin_dir);
 
+// The same for an address that would find no interface among `here`. A monitored subnet has its own report.
+[[nodiscard]] std::map<std::string, std::string> addresses_bound_to_fail(const configuration& config,
+                                                                         const std::string& node,
+                                                                         const std::vector<host_address>& here);
+
 // The same for a mount point that has another file system, and for a directory or image that is missing.
 [[nodiscard]] std::map<std::string, std::string> mounts_bound_to_fail(const configuration& config,
                                                                       const std::string& node,

@@ -109,3 +109,32 @@ TEST_CASE("a program behind cd is missed") {
     service.command = GENERATE("cd /nowhere && ./server", "cd /nowhere/; exec /bin/sh server");
     CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("server is missing on n1"));
 }
+
+TEST_CASE("a node says that an address of a package would find no interface") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    const std::vector<host_address> here{{"eth0", *parse_address("10.77.0.1"), 24}};
+    auto found = [&] { return addresses_bound_to_fail(config, "n1", here)["web"]; };
+    SECTION("by its subnet") {
+        auto& item = package.addresses.emplace_back();
+        item.address = "10.77.0.100";
+        item.subnet = "10.77.0.0/24";
+        CHECK(found().empty());
+        item.address = "10.88.0.100";
+        item.subnet = "10.88.0.0/24";
+        CHECK(found() == "10.88.0.100 has no interface on n1: none has an address in 10.88.0.0/24");
+        package.monitored_subnets.emplace_back().subnet = item.subnet;
+        CHECK(found().empty());
+    }
+    SECTION("by its name") {
+        auto& item = package.resources.emplace_back();
+        item.plugin = "relocatable-ip";
+        item.params = {{"address", "203.0.113.7"}, {"subnet", "203.0.113.7/32"}, {"interface", "lo"}};
+        CHECK(found().empty());
+        item.params.back().value = "nowhere0";
+        CHECK(found() == "203.0.113.7 has no interface on n1: nowhere0 does not exist");
+        package.external_pre_scripts = {"/make-it"};
+        CHECK(found().empty());
+    }
+}
