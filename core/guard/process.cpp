@@ -11,6 +11,8 @@
 #include <cstring>
 #include <limits>
 
+#include "base/unseen_end.hpp"
+
 namespace mainstay::guard {
 
 namespace {
@@ -76,8 +78,8 @@ kept_process process::keep() const {
 
 void process::ended_unseen(std::string_view why) {
     ended_ = true;
-    exit_code_ = 255;
-    tail_.append("nobody saw how it ended: " + std::string(why) + '\n');
+    exit_code_ = unseen_exit_code;
+    tail_.append(nobody_saw_the_end + std::string(why) + '\n');
     // Its number may be free at any moment, and is not to be taken for its own any more.
     child_.pid = 0;
     due_us_ = 0;

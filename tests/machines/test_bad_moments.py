@@ -81,6 +81,17 @@ class BadMoments(MachinesCase):
         self.on("node2", said.split("without a cluster: ")[1])
         self.on("node2", "systemctl start nginx; systemctl is-active nginx")
 
+    def test_a_move_goes_on_when_its_plugin_is_killed_during_the_stop(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "mkdir -p /etc/systemd/system/nginx.service.d; cd $_; "
+                         "printf '[Service]\\nExecStop=/bin/sleep 1234\\nTimeoutStopSec=300\\n' >slow.conf; "
+                         "systemctl daemon-reload; systemd-run --unit move hactl package move web node2")
+        self.until("node1", "pgrep -ax sleep", "1234")
+        self.on("node1", "pkill -9 -x mainstay-plugin")
+        self.until("node1", "cat /var/log/mainstay/*web*.log /var/log/mainstay/*/*web*.log", "the stop is repeated")
+        self.on("node1", "pkill -x sleep")
+        self.runs_on("node2")
+
     def test_the_removal_of_mainstay_unlocks_no_unit_that_starts_at_boot(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/root/db.conf", "package_name db\nauto_run no\nresource_name db\n"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/unseen_end.hpp"
 #include "model/secrets.hpp"
 #include "model/syntax/reword.hpp"
 
@@ -71,6 +72,8 @@ std::string lines_that_say_why(const std::string& text) {
 
 std::string how_it_ended(const process_exited& item) {
     if (item.code == unseen_end) return "ended while nobody watched it";
+    if (item.code == unseen_exit_code && !item.timed_out && item.tail.find(nobody_saw_the_end) != std::string::npos)
+        return "ended with an exit code that nobody saw";
     std::string text = item.timed_out  ? "did not end in time"
                        : item.code < 0 ? "killed by signal " + std::to_string(-item.code)
                                        : "exit " + std::to_string(item.code);

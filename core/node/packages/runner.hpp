@@ -118,7 +118,7 @@ public:
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
                     resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_,
-                    replaced_, not_stopped_, halt_is_held_, hurried_, stopped_again_)
+                    replaced_, not_stopped_, halt_is_held_, hurried_, stopped_again_, holders_told_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -130,6 +130,7 @@ private:
         cluster::report verdict = cluster::report::halted;  // if it is not ok
         std::string said = {};                              // in its own words
         std::string how = {};                               // for the log: "exit 1, said: ..."
+        bool plugin_died = false;                           // its process has ended before it answered
     };
 
     // runner.cpp: the loop
@@ -183,6 +184,7 @@ private:
     request_id clearing_;           // the last step of a halt: the guard ends what the scripts have left
     record_stage record_ = record_stage::stored;
     stuck_parts stuck_;
+    std::map<std::string, std::vector<std::string>> holders_told_;  // by address part: who else has it
     std::set<std::string> not_stopped_;  // scripts that were taken out, and whose stop has failed
     time_point try_again_ = never;
     std::vector<std::string> changed_;  // in the change under way, in words

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/broken_script.hpp"
+#include "base/halt_words.hpp"
 #include "base/mutation.hpp"
 #include "cluster/fail_fast.hpp"
 #include "model/mount_path.hpp"
@@ -58,6 +59,10 @@ std::string in_a_row(const std::vector<std::string>& words) {
     return text;
 }
 
+bool has_died(const plugin_answer& answer) {
+    return answer.outcome == call_outcome::unknown && answer.text.find(no_answer_to_stop) != std::string::npos;
+}
+
 void append_failure(std::string& all, const std::string& more) { all += (all.empty() ? "" : "; then ") + more; }
 
 }  // namespace
@@ -97,7 +102,7 @@ bool runner::plugin_answered(const plugin_answer& answer, effects& out) {
         step_ended(
             answer.request,
             {ok, down, answer.outcome == call_outcome::failed, starts ? report::start_exit_2 : report::halt_exit_1,
-             done->online ? said_by(answer) : answer.text, how_it_ended(answer)},
+             done->online ? said_by(answer) : answer.text, how_it_ended(answer), has_died(answer)},
             out);
     } else {
         return false;
@@ -197,8 +202,13 @@ void runner::checked(held_part& held, const outcome& end, effects& out) {
         if (!end.ok) start_failed(end.verdict, words_of(name, end.said), false, out);
     } else if (end.refused) {
         // Another machine answers for the address, and every other node would find the same. So it is tried again here.
-        if (gets_stuck(held.what) && !now_.halt_asked)
-            now_.tell("address_not_added", end.said + (starts ? "; its start waits until that has ended" : ""), name);
+        // A new holder is told too. Two that answer in turn must not fill the history.
+        constexpr std::size_t holders_max = 10;
+        auto& told = holders_told_[name];
+        if (gets_stuck(held.what)) told.clear();
+        if (now_.halt_asked || told.size() >= holders_max || (!told.empty() && told.back() == end.said)) return;
+        told.push_back(end.said);
+        now_.tell("address_not_added", end.said + (starts ? "; its start waits until that has ended" : ""), name);
     } else {
         held.check_first = false;
         if (starts && stuck_.erase(name) > 0) now_.tell("resource_seen_again", name + " is free now", name);
@@ -316,9 +326,9 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         // Most likely the script fails at everything on this node. That must not keep the package from the others.
         now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
         if (start_failure_) append_failure(failure_detail_, "its stop failed too");
-    } else if (!end.ok && end.verdict == report::halt_exit_1 && !hurried_.empty() &&
+    } else if (!end.ok && end.verdict == report::halt_exit_1 && (!hurried_.empty() || end.plugin_died) &&
                stopped_again_.insert(name_of(held.what)).second) {
-        // Most likely the stop has failed because its server was killed under it.
+        // Most likely the stop has failed because its server was killed under it, or the plugin itself.
         now_.log_frame("the stop is repeated: " + end.said, out);
         held.stage = was;
     } else if (!end.ok) {

@@ -1,4 +1,5 @@
 // The end of a generation: what its scripts left, and what the package's log tells of it.
+#include "node/packages/exit_text.hpp"
 #include "runner_lab.hpp"
 
 using namespace mainstay;
@@ -78,6 +79,24 @@ TEST_CASE("a failed halt leaves what is there for whoever looks into it") {
     lab.go_on(lab.ends("run halt_script", 1));
     CHECK(lab.news() == words{"halt_exit_1"});
     CHECK(lab.left == words{"812 nginx"});
+}
+
+TEST_CASE("a stop is repeated once if the process of its plugin has ended") {
+    runner_lab lab;
+    lab.run();
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked(), "stop address");
+    const std::string died = "web/address: no answer to 'stop': its process ended by signal 9";
+    REQUIRE(lab.answer("stop address", call_outcome::unknown, died) == words{"stop address"});
+    const bool dies_again = GENERATE(false, true);
+    lab.go_on(lab.answer("stop address", dies_again ? call_outcome::unknown : call_outcome::ok, died));
+    CHECK(lab.news().back() == (dies_again ? "halt_exit_1" : "halted"));
+}
+
+TEST_CASE("the guard's own code for an unseen end is not shown as the program's") {
+    CHECK(how_it_ended(process_exited{{}, 255, false, "nobody saw how it ended: it was started by a former guard\n"}) ==
+          "ended with an exit code that nobody saw");
+    CHECK(how_it_ended(process_exited{{}, 255, false, ""}) == "exit 255");
 }
 
 TEST_CASE("an answer to another request is nobody's") {

@@ -311,7 +311,8 @@ TEST_CASE("an address that another station has is waited for: each node would fi
     lab.item.probe_before_start(lab.item.config().addresses.front().address);
     lab.item.start(lab.out);
     CHECK(lab.asked() == words{"prepare address"});
-    CHECK(lab.answer("prepare address", call_outcome::failed, "10.77.0.100 is in use by 02:00:00:00:00:07").empty());
+    const std::string in_use = "10.77.0.100 is in use by 02:00:00:00:00:07";
+    CHECK(lab.answer("prepare address", call_outcome::failed, in_use).empty());
     CHECK(lab.told().find("address_not_added: 10.77.0.100 is in use by") == 0);
     CHECK(lab.item.phase() == runner_phase::starting);
     for (int look = 0; look < 3; ++look) {
@@ -320,12 +321,16 @@ TEST_CASE("an address that another station has is waited for: each node would fi
         lab.now = lab.item.deadline();
         lab.item.tick(lab.now, lab.out);
         CHECK(lab.asked() == words{"prepare address"});
-        if (look < 2) CHECK(lab.answer("prepare address", call_outcome::failed, "in use").empty());
+        if (look < 2) CHECK(lab.answer("prepare address", call_outcome::failed, in_use).empty());
     }
     CHECK(lab.news().empty());  // said once
     SECTION("it goes on when the other one is gone") {
         CHECK(lab.answer("prepare address", call_outcome::ok) == words{"start address"});
         CHECK(lab.told().find("resource_seen_again") == 0);
+    }
+    SECTION("the next holder is named") {
+        CHECK(lab.answer("prepare address", call_outcome::failed, "in use by 02:00:00:00:00:08").empty());
+        CHECK(lab.told().find("address_not_added: in use by 02:00:00:00:00:08") == 0);
     }
     SECTION("a halt ends the waiting") {
         CHECK(lab.answer("prepare address", call_outcome::failed, "in use").empty());
