@@ -310,6 +310,8 @@ explanation explain(const cluster::state& state, const std::string& package, std
             found = {false, "something of it may be left on " + state.node_name(now.owner), obstacle::none};
         if (found.eligible && cluster::is_unfit(state, package, node))
             found.reason += "; but a start is likely to fail, because " + cluster::why_unfit(state, package, node);
+        if (auto lack = found.eligible ? awaited_resource(state, package, node) : ""; !lack.empty())
+            found.reason += "; but a start would wait, because " + lack;
         if (found.eligible) found.reason += against_failback(state, made, package, node);
         one.text = found.reason;
         if (now.active() && node == now.owner) {

@@ -127,8 +127,14 @@ std::string plan::skipped(const subject& item) const {
 
 std::string plan::text_of(const refusal& item) const {
     std::string text;
-    for (auto need = item.through.rbegin(); need != item.through.rend(); ++need)
-        text += "needs " + all_[need->first].of->needs[need->second].package + " there: ";
+    constexpr std::ptrdiff_t first_ones = 6;  // of a long chain; its last link is named too
+    for (auto need = item.through.rbegin(); need != item.through.rend(); ++need) {
+        const auto place = need - item.through.rbegin();
+        if (place < first_ones || std::next(need) == item.through.rend())
+            text += "needs " + all_[need->first].of->needs[need->second].package + " there: ";
+        else if (place == first_ones)
+            text += "...: ";
+    }
     const auto& subject = all_[item.subject];
     switch (item.what) {
         case refusal::kind::switching:

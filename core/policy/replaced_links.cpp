@@ -37,7 +37,8 @@ std::string who_is_not_reached(const cluster::state& state, const view& seen) {
     if (silent.size() < expected)
         return "on a link of the new configuration, there is no answer from " + listed(silent);
     if (expected > 1)
-        return "on a link of the new configuration, " + self + " reaches nobody: look at its addresses first";
+        return "on a link of the new configuration, " + self +
+               " reaches nobody: look at its addresses, and at firewalls";
     return "on a link of the new configuration, " + self + " and " + listed(silent) + " do not hear each other";
 }
 

@@ -6,6 +6,7 @@
 #include "cluster/unfit_node.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "policy/decide.hpp"
+#include "policy/explain.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/start_in_doubt.hpp"
 #include "protection_lab.hpp"
@@ -472,6 +473,11 @@ TEST_CASE("the move of a long chain is refused for a package in its middle") {
     CHECK(policy::against_sending(lab.state, move).empty());
     lab.state.alarms["p100 program_missing n3"].text = "/bin/p100 is missing";
     CHECK_THAT(policy::against_sending(lab.state, move), Catch::Contains("p100"));
+    // The reason of a package that is down names only the ends of the chain.
+    for (auto& [name, item] : lab.state.packages) item.phase = cluster::package_phase::down;
+    REQUIRE(lab.say(cluster::package_switching{"p1", "", false}).accepted);
+    const auto told = policy::explain(lab.state, "p200").headline;
+    CHECK_THAT(told, Catch::Contains("there: ...: needs p1 there"));
 }
 
 TEST_CASE("a needed package does not fail back to a node that is unfit for its follower") {
@@ -572,6 +578,7 @@ TEST_CASE("a package that has got a generic resource which nobody sets is not pr
     CHECK(policy::against_sending(s.lab.state, cluster::package_move{"web", ""})
               .starts_with("the start on n2 would wait"));
     CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));
+    CHECK_THAT(policy::explain(s.lab.state, "web").nodes.at(1).line(), Catch::Contains("a start would wait, because"));
     s.lab.state.resources["lun"][n1].value = 1;
     CHECK(s.told().starts_with("n1 ok"));
 }
