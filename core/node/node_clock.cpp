@@ -29,7 +29,7 @@ void node_clock::take_times(const timings& newer, log_index applied) {
 
 void node_clock::date_change(log_index applied, wall_time made) {
     const duration age{at.wall.us - made.us};
-    // For a change in this daemon's own life, a wall clock that is ahead must not shorten the wait.
+    // Only for an entry from before this daemon's start. Else each wall clock that is a little ahead would shorten it.
     if (applied == paced_from && age > at.now - started_at) paced_since -= std::min(age, paced_since - at.now);
 }
 

@@ -125,7 +125,7 @@ std::string against_address(const package_config& package, const std::string& su
     const auto& monitored = package.monitored_subnets;
     if (std::any_of(monitored.begin(), monitored.end(), is_it) || std::any_of(here.begin(), here.end(), is_on_it))
         return {};
-    return "none has an address in " + network;
+    return "the node has no address in " + network;
 }
 
 }  // namespace

@@ -5,10 +5,10 @@ import os
 import unittest
 
 from mainstay_case import MainstayCase
+from lab import wait
 
-PTRACE_CONT, PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 7, 17, 0x4206, 0x4207
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 WAIT_FOR_ANY_THREAD = 0x40000000
-EPOLL_WAIT = {"x86_64": "232", "aarch64": "22"}  # the numbers of that system call
 
 
 def ptrace(request, thread):
@@ -16,22 +16,18 @@ def ptrace(request, thread):
         raise OSError(ctypes.get_errno(), "ptrace")
 
 
-def waits_for_events(thread):
-    """Anywhere else it may hold a lock that the heartbeat thread needs."""
-    with open(f"/proc/{thread}/syscall") as call:
-        return call.read().split()[0] == EPOLL_WAIT[os.uname().machine]
+def sleeps(thread):
+    with open(f"/proc/{thread}/stat") as stat:
+        return stat.read().rpartition(")")[2].split()[0] == "S"
 
 
 @contextlib.contextmanager
 def stopped(thread):
     """A signal would stop all threads of the process."""
+    wait("the thread sleeps, and so holds no lock that the heartbeat thread needs", lambda: sleeps(thread))
     ptrace(PTRACE_SEIZE, thread)
-    while True:
-        ptrace(PTRACE_INTERRUPT, thread)
-        os.waitpid(thread, WAIT_FOR_ANY_THREAD)
-        if waits_for_events(thread):
-            break
-        ptrace(PTRACE_CONT, thread)
+    ptrace(PTRACE_INTERRUPT, thread)
+    os.waitpid(thread, WAIT_FOR_ANY_THREAD)
     try:
         yield
     finally:

@@ -327,8 +327,8 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
         if (start_failure_) append_failure(failure_detail_, "its stop failed too");
     } else if (!end.ok && end.verdict == report::halt_exit_1 && (!hurried_.empty() || end.plugin_died) &&
-               stopped_again_.insert(name_of(held.what)).second) {
-        // Most likely the stop has failed because its server was killed under it, or the plugin itself.
+               stopped_again_.insert(name_of(held.what) + (end.plugin_died ? " died" : "")).second) {
+        // Most likely its server was killed under the stop, or the plugin itself. Each of these costs one more try.
         now_.log_frame("the stop is repeated: " + end.said, out);
         held.stage = was;
     } else if (!end.ok) {

@@ -232,8 +232,8 @@ private:
         for (const auto& [id, item] : state_.nodes) {
             if (item.status != cluster::node_status::up || !daemon_stands_still(seen, id)) continue;
             auto text = "the daemon of " + item.name +
-                        " stands still, but its machine lives. Nobody watches its packages. The cluster waits for it: "
-                        "see daemon_restart_time";
+                        " stands still, but its machine lives. Nobody watches its packages. It will count as lost soon "
+                        "after daemon_restart_time";
             if (is_fresh() && !fence_levels(state_.config.cluster, item.name).empty())
                 text += ". To end the wait: hactl node fence " + item.name;
             alarms.push_back({{"severity", "critical"}, {"since", nullptr}, {"text", std::move(text)}});

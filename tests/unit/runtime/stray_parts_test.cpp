@@ -123,7 +123,7 @@ TEST_CASE("a node says that an address of a package would find no interface") {
         CHECK(found().empty());
         item.address = "10.88.0.100";
         item.subnet = "10.88.0.0/24";
-        CHECK(found() == "10.88.0.100 has no interface on n1: none has an address in 10.88.0.0/24");
+        CHECK(found() == "10.88.0.100 has no interface on n1: the node has no address in 10.88.0.0/24");
         package.monitored_subnets.emplace_back().subnet = item.subnet;
         CHECK(found().empty());
     }
