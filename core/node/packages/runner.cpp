@@ -422,14 +422,17 @@ void runner::tell_if_slow(time_point at) {
     // A move has to wait for a new script or disk. After a failure another warning says that.
     const bool changes = first != nullptr ? !stuck_.contains(name_of(first->what)) : record_ != record_stage::stored;
     const auto untried = changes && now_.runs() ? untried_part(now_, stuck_) : "";
+    // Nor must it pass for well while a resource is restarted in place.
+    const auto* held = first != nullptr && now_.runs() ? now_.parts.named(name_of(first->what)) : nullptr;
+    const bool is_down = held != nullptr && held->restarting && address_of(now_.config, held->what).empty();
     if (auto request = first != nullptr         ? first->request
                        : awaits_resources(now_) ? wait_for_resources
                                                 : request_id{};
         request != slow_step_ || (slow_told_ && !request)) {
         slow_step_ = request;
-        slow_at_ =
-            request ? at + (missing.empty() && untried.empty() ? worth_a_word : policy::slow_in_a_change) : never;
-        if (slow_told_ && !untried.empty())
+        const bool is_urgent = is_down || !missing.empty() || !untried.empty();
+        slow_at_ = request ? at + (is_urgent ? policy::slow_in_a_change : worth_a_word) : never;
+        if (slow_told_ && (is_down || !untried.empty()))
             slow_at_ = request ? at : never;  // the warning has no gap between two steps
         else if (std::exchange(slow_told_, false) && waits)
             now_.tell("step_over", "it goes on", "step");
@@ -444,6 +447,7 @@ void runner::tell_if_slow(time_point at) {
     const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";
     if (!untried.empty())
         what += (untried == name_of(first->what) ? "" : "; then comes " + untried) + policy::which_is_new;
+    if (is_down) what += ", which has failed and is being restarted";
     if (!missing.empty()) what += "; " + missing + " does not run meanwhile";
     now_.tell(event, "it waits for " + what, "step");
 }

@@ -360,9 +360,9 @@ TEST_CASE("a restart in place that hangs says what it waits for") {
     CHECK(lab.told().starts_with("resource_restarted"));
     CHECK(lab.answer("stop nginx", call_outcome::ok) == words{"start nginx"});
     lab.item.tick(lab.now, lab.out);
-    lab.now += 30'000 * ms;
+    lab.now += 1'500 * ms;
     lab.item.tick(lab.now, lab.out);
-    CHECK(lab.told() == "change_takes_long: it waits for nginx");
+    CHECK(lab.told() == "change_takes_long: it waits for nginx, which has failed and is being restarted");
     lab.answer("start nginx", call_outcome::ok);
     lab.item.tick(lab.now, lab.out);
     CHECK(lab.told() == "step_over: it goes on");
