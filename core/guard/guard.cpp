@@ -99,9 +99,9 @@ bool guard::prepare() {
         own_log_ = std::make_unique<log_file>(options_.log_dir + "/guard.log", options_.log_bytes_max);
     }
     sigset_t wanted;
-    sigemptyset(&wanted);
-    for (int number : {SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGPWR, SIGRTMIN})
-        sigaddset(&wanted, number);
+    // A service may send its parent any signal. A real crash still ends us, because the kernel does not let it wait.
+    sigfillset(&wanted);
+    sigdelset(&wanted, SIGPIPE);
     ::sigprocmask(SIG_BLOCK, &wanted, nullptr);
     ::signal(SIGPIPE, SIG_IGN);
     signals_.reset(::signalfd(-1, &wanted, SFD_NONBLOCK | SFD_CLOEXEC));

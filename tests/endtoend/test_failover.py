@@ -95,6 +95,15 @@ class FailoverFull(MainstayCase):
         self.assertNotIn("fence_requested", self.kinds("node2"))
         self.check_safety()
 
+    def test_a_daemon_that_dies_again_and_again_is_named(self):
+        def failures():
+            return self.kinds("node1", node="node3").count("daemon_failed")
+        for count in range(1, 5):
+            self.assertNotIn("has failed", str(self.lab.status("node1")["alarms"]))
+            self.assertEqual(self.lab.kill("node3", "mainstayd"), 1)
+            self.lab.wait("the next daemon tells of it", lambda: failures() == count)
+        self.assertIn("the daemon of node3 has failed 4 times", str(self.lab.status("node1")["alarms"]))
+
     def test_a_dead_guard_fails_the_node(self):
         """By its own daemon: nobody else could have switched it off."""
         before = self.prober.answered_by()

@@ -56,7 +56,8 @@ class Hangs(MainstayCase):
         for node in self.lab.names:
             # The second signal comes from a child of the service.
             self.lab.write(node, "/etc/mainstay/rude",
-                           "#!/bin/sh\nkill $PPID\n(kill -QUIT $PPID; exec sleep 1003) &\nexec sleep 1002\n", 0o755)
+                           "#!/bin/sh\nfor signal in TERM 40 XCPU ABRT; do kill -$signal $PPID; done\n"
+                           "(kill -QUIT $PPID; exec sleep 1003) &\nexec sleep 1002\n", 0o755)
             os.makedirs(self.lab.path(node, "/var/lib/misc/data"))
             self.lab.power_on(node)
         self.lab.wait("the mistake is told", lambda: "member_timout" in str(self.lab.status("node1")))

@@ -53,6 +53,7 @@ public:
         add_stall(alarms);
         add_waiting_reports(alarms);
         add_daemons_that_stand_still(alarms);
+        add_crashing_daemons(alarms);
         add_changing_links(alarms);
         add_unanswered_links(alarms);
         add_unreached_packages(alarms);
@@ -237,6 +238,23 @@ private:
             if (is_fresh() && !fence_levels(state_.config.cluster, item.name).empty())
                 text += ". To end the wait: hactl node fence " + item.name;
             alarms.push_back({{"severity", "critical"}, {"since", nullptr}, {"text", std::move(text)}});
+        }
+    }
+
+    // The guard waits longer before each next start, and soon that is longer than member_timeout.
+    void add_crashing_daemons(json& alarms) const {
+        constexpr duration lately{60'000'000};
+        constexpr int crashes_min = 4;
+        const auto& history = core_.history();
+        const auto wall = core_.look(now_).wall;
+        std::map<std::string, int> crashes;
+        for (auto item = history.rbegin(); item != history.rend() && duration{wall.us - item->when.us} < lately; ++item)
+            if (item->event == "daemon_failed" && item->when <= wall) ++crashes[item->node];
+        for (const auto& [name, count] : crashes) {
+            if (count < crashes_min) continue;
+            auto text = "the daemon of " + name + " has failed " + std::to_string(count) +
+                        " times in the last minute. If that goes on, the node is lost, and fenced if it runs packages";
+            alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", std::move(text)}});
         }
     }
 
