@@ -153,7 +153,8 @@ const keyword* newest_keyword(const configuration& config) {
 
 std::string too_large(const std::string& canonical) {
     if (canonical.size() <= limits::file_bytes) return {};
-    return "the configuration has " + std::to_string(canonical.size()) + " bytes without its comments, the limit is " +
+    return "the configuration has " + std::to_string(canonical.size()) +
+           " bytes as the cluster writes it down (with defaults, without comments), the limit is " +
            std::to_string(limits::file_bytes);
 }
 

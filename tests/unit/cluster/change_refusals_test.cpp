@@ -58,6 +58,8 @@ struct web_lab : cluster_lab {
 
 constexpr const char* first_halt =
     ": can't be applied now: package web is starting on n1: hactl package halt web first\n";
+constexpr const char* halt_or_wait =
+    ": can't be applied now: package web is starting on n1: hactl package halt web first, or wait until it runs\n";
 constexpr const char* first_halt_running =
     ": can't be applied now: package web is running on n1: hactl package halt web first\n";
 
@@ -76,7 +78,7 @@ TEST_CASE("nothing stands against what changes nothing, or what may change while
 TEST_CASE("a file system that comes to a running package: its own line, and only keywords that the file has") {
     web_lab lab("");
     CHECK(lab.told(web_lab::web("fs_name tmpfs\n fs_directory /mnt\n fs_type tmpfs\n")) ==
-          std::string("web.conf:4: error: fs_name") + first_halt);
+          std::string("web.conf:4: error: fs_name") + halt_or_wait);
 }
 
 TEST_CASE("of several file systems the one that differs is named, and volume groups by theirs") {
@@ -86,7 +88,7 @@ TEST_CASE("of several file systems the one that differs is named, and volume gro
     auto moved = two;
     moved.replace(moved.find("/b\n fs_type"), 2, "/c");
     CHECK(lab.told(web_lab::web("vg vg01\n" + moved)) == std::string("web.conf:9: error: fs_directory") + first_halt);
-    CHECK(lab.told(web_lab::web("vg vg01\nvg vg02\n" + two)) == std::string("web.conf:5: error: vg") + first_halt);
+    CHECK(lab.told(web_lab::web("vg vg01\nvg vg02\n" + two)) == std::string("web.conf:5: error: vg") + halt_or_wait);
     CHECK(lab.told(web_lab::web("vg vg01\nfs_mount_retry_count 2\n" + two)).empty());
 }
 

@@ -25,7 +25,9 @@ TEST_CASE("a command that is too large is refused with its size and the limit") 
     CHECK(wrong.find("bytes, the limit is 16384") != std::string::npos);
     CHECK(against_size(cluster::configure{std::string(limits::file_bytes, 'x'), {}}).empty());
     cluster::configure large{std::string(limits::file_bytes + 1, 'x'), {}};
-    CHECK(against_size(large) == "the configuration has 1048577 bytes without its comments, the limit is 1048576");
+    CHECK(against_size(large) ==
+          "the configuration has 1048577 bytes as the cluster writes it down (with defaults, without comments), the "
+          "limit is 1048576");
     CHECK(against_size(cluster::planned{"p", encode(cluster::command_body{large})}) == against_size(large));
 }
 
