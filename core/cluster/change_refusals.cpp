@@ -200,8 +200,11 @@ void say_of_package(const state& now, const std::string& name, const package_sta
                                  : std::string(to_string(item.phase)) + " on " + now.node_name(item.owner) +
                                        ": hactl package halt ") +
                 package_of(name) + " first";
-    const bool is_on_its_way = item.phase == package_phase::starting || item.phase == package_phase::halting;
-    if (is_on_its_way && !item.maintained && needs_down(from, *to, true).empty()) text += ", or wait until it runs";
+    const bool will_run = item.phase == package_phase::starting
+                              ? item.wish.halt_by.empty()
+                              : item.phase == package_phase::halting && item.wish.to_run();
+    if (will_run && !item.maintained && needs_down(from, *to, true).empty() && against_hiding(from, *to).empty())
+        text += ", or wait until it runs";
     auto differs = now.parts_may_change(item) ? without_added_storage(*to, from) : *to;
     for (const auto& keyword : worth_naming(keywords))
         found.push_back(told(place_of(from, differs, keyword), keyword, text));

@@ -99,7 +99,7 @@ bool guard::prepare() {
         own_log_ = std::make_unique<log_file>(options_.log_dir + "/guard.log", options_.log_bytes_max);
     }
     sigset_t wanted;
-    // A service may send its parent any signal. A real crash still ends us, because the kernel does not let it wait.
+    // A service may send its parent any signal. A real crash still ends us: the kernel unblocks that signal.
     sigfillset(&wanted);
     sigdelset(&wanted, SIGPIPE);
     ::sigprocmask(SIG_BLOCK, &wanted, nullptr);

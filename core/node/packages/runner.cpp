@@ -432,19 +432,24 @@ void runner::tell_if_slow(time_point at) {
         slow_step_ = request;
         const bool is_urgent = is_down || !missing.empty() || !untried.empty();
         slow_at_ = request ? at + (is_urgent ? policy::slow_in_a_change : worth_a_word) : never;
-        if (slow_told_ && (is_down || !untried.empty()))
+        if (slow_told_ && is_down)
+            slow_at_ = at + worth_a_word;  // the warning stands until the restart is over
+        else if (slow_told_ && !untried.empty())
             slow_at_ = request ? at : never;  // the warning has no gap between two steps
         else if (std::exchange(slow_told_, false) && waits)
             now_.tell("step_over", "it goes on", "step");
     }
     if (at < slow_at_ || !slow_step_) return;
-    slow_at_ = never;
-    slow_told_ = true;
+    // The warning change_takes_long holds other changes and a detach back. A usual restart must not do that.
+    const bool is_early = !std::exchange(slow_told_, true) && is_down;
+    slow_at_ = is_early ? at + worth_a_word : never;
     if (first == nullptr)
         return now_.tell("start_takes_long", "it waits for a generic resource; does its monitor run?", "step");
     auto what =
         is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
-    const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";
+    const char* event = now_.is_ending()             ? "halt_takes_long"
+                        : first->online && !is_early ? "change_takes_long"
+                                                     : "start_takes_long";
     if (!untried.empty())
         what += (untried == name_of(first->what) ? "" : "; then comes " + untried) + policy::which_is_new;
     if (is_down) what += ", which has failed and is being restarted";

@@ -233,8 +233,8 @@ private:
         for (const auto& [id, item] : state_.nodes) {
             if (item.status != cluster::node_status::up || !daemon_stands_still(seen, id)) continue;
             auto text = "the daemon of " + item.name +
-                        " stands still, but its machine lives. Nobody watches its packages. It will count as lost soon "
-                        "after daemon_restart_time";
+                        " stands still, but its machine lives. Nobody watches its packages. The cluster waits for "
+                        "daemon_restart_time, and then counts the node as lost";
             if (is_fresh() && !fence_levels(state_.config.cluster, item.name).empty())
                 text += ". To end the wait: hactl node fence " + item.name;
             alarms.push_back({{"severity", "critical"}, {"since", nullptr}, {"text", std::move(text)}});
@@ -253,7 +253,7 @@ private:
         for (const auto& [name, count] : crashes) {
             if (count < crashes_min) continue;
             auto text = "the daemon of " + name + " has failed " + std::to_string(count) +
-                        " times in the last minute. If that goes on, the node is lost, and fenced if it runs packages";
+                        " times in the last minute. If that goes on, the node may be lost and fenced";
             alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", std::move(text)}});
         }
     }

@@ -362,6 +362,9 @@ TEST_CASE("a restart in place that hangs says what it waits for") {
     lab.item.tick(lab.now, lab.out);
     lab.now += 1'500 * ms;
     lab.item.tick(lab.now, lab.out);
+    CHECK(lab.told() == "start_takes_long: it waits for nginx, which has failed and is being restarted");
+    lab.now += 30'000 * ms;
+    lab.item.tick(lab.now, lab.out);
     CHECK(lab.told() == "change_takes_long: it waits for nginx, which has failed and is being restarted");
     lab.answer("start nginx", call_outcome::ok);
     lab.item.tick(lab.now, lab.out);
