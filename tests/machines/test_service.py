@@ -1,4 +1,6 @@
 """mainstay.service under a real systemd: start, reload and shutdown."""
+import re
+
 from case import INSTALL, MachinesCase
 
 STATUS = "systemctl status --lines=0 --full mainstay"
@@ -51,6 +53,22 @@ class Service(MachinesCase):
         said = self.on("node1", "dpkg -i mainstay_*.deb")
         self.assertRegex(said, "(?s)has not come to rest.*the former version still runs")
         self.until("node1", "hactl history", "attach")
+        self.until("node1", "hactl status | grep -c detached", "0")
+
+    def test_a_reload_gives_up_a_detach_before_systemd_kills_it(self):
+        """Both limits are made 15 times shorter."""
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one; cp /usr/sbin/hactl /opt; rm /usr/sbin/hactl")
+        hangs = UNANSWERED_DETACH.replace("pkill -KILL mainstayd; exit 3", "exec tail -f /dev/null")
+        self.machines.write("node1", "/usr/sbin/hactl", hangs, 0o755)
+        script, unit = "/usr/lib/mainstay/service-steps", "/lib/systemd/system/mainstay.service"
+        wait = int(re.search(r"timeout --foreground (\d+)", self.on("node1", f"cat {script}"))[1])
+        limit = 60 * int(re.search(r"TimeoutStartSec=(\d+)min", self.on("node1", f"cat {unit}"))[1])
+        self.on("node1", f"sed -i 's/foreground {wait}/foreground {wait // 15}/' {script}; "
+                         f"sed -i 's/^TimeoutStartSec=.*/TimeoutStartSec={limit // 15}/' {unit}; "
+                         "systemctl daemon-reload")
+        self.refused("node1", "systemctl reload mainstay")
+        self.until("node1", "journalctl -u mainstay", "has not come to rest")
         self.until("node1", "hactl status | grep -c detached", "0")
 
     def test_a_reload_that_has_given_up_attaches_the_node_after_a_late_detach(self):
