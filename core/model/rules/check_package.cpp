@@ -196,6 +196,11 @@ void check_scripted(const package_config& package, const service_config& service
                 "has no effect without service_cmd: the script says it, with cmrunserv -r");
 }
 
+// The path may stand in quotation marks.
+bool starts_with_absolute_path(const std::string& command) {
+    return command.starts_with('/') || command.starts_with("\"/") || command.starts_with("'/");
+}
+
 void check_probes(const service_config& service, problems& found) {
     const auto& probes = service.probes;
     auto command = [&](const char* keyword, const std::string& text) {
@@ -206,7 +211,7 @@ void check_probes(const service_config& service, problems& found) {
         if (service.by_script()) {
             add_error(found, where, keyword, "service " + service.name + " has no service_cmd",
                       "a service_cmd line: a service that cmrunserv starts is not asked");
-        } else if (text.front() != '/') {
+        } else if (!starts_with_absolute_path(text)) {
             add_warning(found, where, keyword,
                         "the command does not start with an absolute path, and it gets no PATH of yours");
         }
@@ -248,7 +253,7 @@ void check_service(const package_config& package, const service_config& service,
     if (service.by_script()) return check_scripted(package, service, found);
     for (auto& slip : slips_in_command(service.command, service.user.empty()))
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd", std::move(slip));
-    if (service.command.front() != '/' && !service.command.starts_with("$SGSBIN/")) {
+    if (!starts_with_absolute_path(service.command) && !service.command.starts_with("$SGSBIN/")) {
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd",
                     "the command does not start with an absolute path, and services get no PATH of yours");
     }
