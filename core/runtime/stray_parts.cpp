@@ -247,7 +247,7 @@ std::map<std::string, std::string> addresses_bound_to_fail(const configuration& 
         };
         for (const auto& item : package.addresses) look(item.address, item.subnet, {});
         for (const auto& item : package.resources) {
-            if (address_of(item).empty()) break;  // so may another resource
+            if (address_of(item).empty()) break;  // any other resource may make the interface too
             look(address_of(item), subnet_named_by(item), interface_named_for(item, node));
         }
     }

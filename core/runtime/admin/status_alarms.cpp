@@ -241,7 +241,7 @@ private:
         }
     }
 
-    // The guard waits longer before each next start, and soon that is longer than member_timeout.
+    // The guard waits longer before each next start, and that may become longer than member_timeout.
     void add_crashing_daemons(json& alarms) const {
         constexpr duration lately{60'000'000};
         constexpr int crashes_min = 4;
