@@ -391,6 +391,7 @@ def a_store_is_removed_while_its_node_has_the_only_vote(site, dice):
     yield Due(packages=site.clients)
     site.power_off(node)
     site.power_on(node)
+    site.wait(f"{node} takes part", lambda: takes_part(site, node))
     yield Due(packages=site.clients, shot=[node])
     for name in others:
         command(site, "node", "run", name)
