@@ -22,6 +22,12 @@ inline constexpr const char* outside_of_systemd = " runs outside of systemd";
 // In the alarm program_missing, before the number of a port that is taken.
 inline constexpr const char* needs_port = "it needs TCP port ";
 
+// The words of the alarm program_missing.
+[[nodiscard]] inline std::string unfit_text(const std::string& node, const std::string& package,
+                                            const std::string& lack) {
+    return "node " + node + " could not run package " + package + ": " + lack;
+}
+
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
     return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;
 }
@@ -64,6 +70,13 @@ inline constexpr const char* needs_port = "it needs TCP port ";
     return {};
 }
 
+// The words of the node's alarm program_missing, or empty.
+[[nodiscard]] inline std::string reported_lack(const state& current, const std::string& instance, node_id node) {
+    if (current.alarms.empty()) return {};
+    auto found = current.alarms.find(package_of(instance) + ' ' + program_event + ' ' + current.node_name(node));
+    return found == current.alarms.end() ? std::string() : found->second.text;
+}
+
 // The words of the alarm, or empty. The node lacks a program, or any machine has an address or a disk of the package by
 // itself. Except for a disk, a start is still tried, because the report may be a minute old. But nobody should count on
 // it.
@@ -79,24 +92,26 @@ inline constexpr const char* needs_port = "it needs TCP port ";
             return text;
     if (auto text = address_conflict(current, instance); !text.empty()) return text;
     if (auto text = alarm_of(stray_event, node); text.find(outside_of_systemd) != std::string::npos) return text;
-    return alarm_of(program_event, node);
+    return reported_lack(current, instance, node);
+}
+
+// Returns true if the node that runs the package has reported that it lacks a script which the halt calls.
+[[nodiscard]] inline bool lacks_script_for_halt(const state& current, const std::string& instance) {
+    const auto* config = current.find_package(instance);
+    const auto lack = reported_lack(current, instance, current.packages.at(instance).owner);
+    if (config == nullptr || lack.empty()) return false;
+    auto is_named = [&lack](const std::string& path) { return lack.find(": " + path + ' ') != std::string::npos; };
+    bool lacks = !config->halt_script.empty() && is_named(config->halt_script);
+    for (const auto& script : external_scripts_of(*config)) lacks = lacks || is_named(script.name);
+    return lacks;
 }
 
 // The words of the alarm, if the node that runs the package lacks a script, a unit or a plugin for its halt. Else
 // empty. A plugin's process may still have the code, but nobody should count on that.
 [[nodiscard]] inline std::string why_halt_fails(const state& current, const std::string& instance) {
     if (auto warning = failing_halt_warning(current, instance); !warning.empty()) return warning;
-    const auto* config = current.find_package(instance);
-    auto owner = current.node_name(current.packages.at(instance).owner);
-    auto alarm = current.alarms.find(package_of(instance) + ' ' + program_event + ' ' + owner);
-    if (config == nullptr || alarm == current.alarms.end()) return {};
-    auto is_named = [&](const std::string& path) {
-        return alarm->second.text.find(": " + path + ' ') != std::string::npos;
-    };
-    bool lacks = alarm->second.text.find(" the plugin /") != std::string::npos ||
-                 (!config->halt_script.empty() && is_named(config->halt_script));
-    for (const auto& script : external_scripts_of(*config)) lacks = lacks || is_named(script.name);
-    return lacks ? alarm->second.text : "";
+    auto lack = reported_lack(current, instance, current.packages.at(instance).owner);
+    return lack.find(" the plugin /") != std::string::npos || lacks_script_for_halt(current, instance) ? lack : "";
 }
 
 // The node would not learn that it has to start a package.

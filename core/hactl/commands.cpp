@@ -202,9 +202,9 @@ exit_code node_halt(context& c) {
         const auto kind = text_of(step, "kind");
         const auto text = text_of(step, "text");
         const bool waits = one_waits && kind == "address_not_added";
-        fails = fails || waits || kind == "package_failed";
+        fails = fails || waits || kind == "package_failed" || kind == "node_gone";
         if (waits) risk += "A package would be down: " + text + ". ";
-        if (kind == "package_failed" && text.find("halt_exit") != std::string::npos)
+        if (kind == "node_gone" || (kind == "package_failed" && text.find("halt_exit") != std::string::npos))
             risk += "A halt may fail: " + text + ". ";
     }
     if (fails && !risk.empty() && !may_ask(c))

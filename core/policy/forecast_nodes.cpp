@@ -284,15 +284,19 @@ void forecaster::ends(const std::string& package, report as_it_should) {
     if (wanted.empty() && as_it_should == report::running && !unfit.empty())
         return says(package, report::start_exit_2, unfit);
     auto lack = cluster::why_halt_fails(state_, package);
+    const auto owner = state_.packages.at(package).owner;
+    auto resets = [&](report how) {
+        return cluster::resets_node(*state_.find_package(package), state_.packages.at(package).maintained.has_value(),
+                                    how);
+    };
     if (wanted.empty() && as_it_should == report::halted && !lack.empty())
-        return says(package, report::halt_exit_1, lack);
+        return cluster::lacks_script_for_halt(state_, package) && resets(report::failing_fast)
+                   ? die(owner, "node_fail_fast_enabled: " + lack)
+                   : says(package, report::halt_exit_1, lack);
     if (wanted.empty()) return says(package, as_it_should, "");
     auto how = wanted.mapped();
-    const auto& config = *state_.find_package(package);
-    auto owner = state_.packages.at(package).owner;
     auto detail = "simulated: " + std::string(to_string(how));
-    if (cluster::resets_node(config, state_.packages.at(package).maintained.has_value(), how))
-        return die(owner, "node_fail_fast_enabled: " + detail);
+    if (resets(how)) return die(owner, "node_fail_fast_enabled: " + detail);
     says(package, how, detail);
 }
 

@@ -461,6 +461,13 @@ std::vector<node_id> plan::unfit_for_followers(const unit& item) const {
     return nodes;
 }
 
+bool plan::lacks_something(const unit& item, node_id node) const {
+    // Most packages have no alarm, and that is quick to see.
+    const auto alarm = state_->alarms.lower_bound(item.name);
+    if (item.everywhere || alarm == state_->alarms.end() || !alarm->first.starts_with(item.name)) return false;
+    return !cluster::reported_lack(*state_, item.name, node).empty();
+}
+
 const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_id>& sorted) const {
     const auto& item = *all_[index].of;
     auto site = all_[index].site;
@@ -476,13 +483,17 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
     // A package whose own start fails goes on to the next node. But once it runs, it does not move for a follower.
     auto suits_followers = [&](node_id node) { return stranded_follower(*state_, item.name, node).empty(); };
     const bool any_unfit = !unfit_for_followers(item).empty();
-    if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled && !any_unfit) return item.list;
+    auto has_all = [&](node_id node) { return !lacks_something(item, node); };
+    const bool any_lack = !std::all_of(item.list.begin(), item.list.end(), has_all);
+    if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled && !any_unfit && !any_lack)
+        return item.list;
     sorted = item.list;
     if (site != 0)
         std::stable_partition(sorted.begin(), sorted.end(), [&](node_id node) { return layout_->site(node) == site; });
     if (item.balances)
         std::stable_sort(sorted.begin(), sorted.end(),
                          [&](auto a, auto b) { return packages_on(a, index) < packages_on(b, index); });
+    if (any_lack) std::stable_partition(sorted.begin(), sorted.end(), has_all);
     if (any_unfit) std::stable_partition(sorted.begin(), sorted.end(), suits_followers);
     std::stable_partition(sorted.begin(), sorted.end(), [this](node_id node) { return !weak(node); });
     if (any_silent) std::stable_partition(sorted.begin(), sorted.end(), is_reached);
@@ -520,6 +531,7 @@ bool plan::may_fail_back(std::size_t index) const {
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
+    if (item.here != item.of->list.front() && lacks_something(*item.of, item.of->list.front())) return false;
     if (cluster::may_still_lose_power(*state_, item.of->list.front())) return false;
     if (const auto unfit = unfit_for_followers(*item.of);
         std::count(unfit.begin(), unfit.end(), item.of->list.front()) > 0)

@@ -171,6 +171,8 @@ private:
     [[nodiscard]] std::uint32_t current_site(const subject& item) const;
     // The node is outside the package's home site, and no command or pin has asked for that node.
     [[nodiscard]] bool strays(const subject& item, node_id node) const;
+    // The node has the alarm program_missing for it.
+    [[nodiscard]] bool lacks_something(const unit& item, node_id node) const;
     // The nodes of its list on which a package that has to follow it is unfit.
     [[nodiscard]] std::vector<node_id> unfit_for_followers(const unit& item) const;
     [[nodiscard]] bool may_fail_back(std::size_t index) const;

@@ -70,6 +70,7 @@ std::string plan::by_list_text(const subject& item) const {
     std::string better;  // nodes that come last
     for (auto node : item.of->list) {
         if (weak(node)) better += "; " + state_->node_name(node) + ": on battery";
+        if (node != item.where && lacks_something(*item.of, node)) better += "; " + state_->node_name(node) + ": unfit";
         if (auto link = cluster::silent_link_of(*state_, *item.config, node); !link.empty())
             better += "; " + state_->node_name(node) + ": link " + link + " is down";
         if (auto other = cluster::partner_without_subnet(*state_, *item.config, node); !other.empty())

@@ -62,8 +62,8 @@ std::string stray_text(const cluster_event& body) {
     auto said = detail_of(body, "said");
     bool well = body.severity != "alarm";
     if (body.event == program_event)
-        return head + (well ? " has what package " + body.source + " needs"
-                            : " could not run package " + body.source + ": " + said);
+        return well ? head + " has what package " + body.source + " needs"
+                    : unfit_text(detail_of(body, "target"), body.source, said);
     if (body.event == unlocked_event)
         return head + (well ? " has locked the unit of package " + body.source
                             : " can't lock the unit of package " + body.source + ", so it could start there: " + said);

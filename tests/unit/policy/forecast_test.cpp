@@ -253,9 +253,38 @@ TEST_CASE("a start that is only expected to fail may strand the package that nee
     lab.run("app", n1);
     REQUIRE(lab.say(cluster::package_switching{"app", "", true}).accepted);
     REQUIRE(lab.say(cluster::package_switching{"app", "n2", false}).accepted);
-    lab.state.alarms["db program_missing n2"].text = "it is masked";
+    lab.state.alarms["db stray_part n2"].text = "db.service runs outside of systemd";
     CHECK_THAT(timeline(lab.see({command(cluster::node_admin{"n1", false})})),
                Catch::Contains("package app may stay down, because db may stay on n2"));
+}
+
+TEST_CASE("a failover tries a node that lacks something last") {
+    forecast_lab lab(configuration_text() + "package_name app\n");
+    lab.run("app", n1);
+    lab.state.alarms["app program_missing n2"].text = "it is masked";
+    auto seen = lab.see({command(cluster::node_admin{"n1", false})});
+    CHECK(package(seen, "app").after == n3);
+    CHECK_THAT(timeline(seen), Catch::Contains("n2: unfit") && !Catch::Contains("start app on n2"));
+    lab.state.alarms["app program_missing n3"].text = "it is masked";
+    CHECK_THAT(timeline(lab.see({command(cluster::node_admin{"n1", false})})), Catch::Contains("start app on n2"));
+}
+
+TEST_CASE("failback does not lead a failover to a first node that lacks something") {
+    forecast_lab lab(configuration_text() + "package_name app\nfailback_policy automatic\n");
+    lab.state.alarms["app program_missing n1"].text = "it is masked";
+    lab.run("app", n2);
+    auto seen = lab.see({command(cluster::node_admin{"n2", false})});
+    CHECK(package(seen, "app").after == n3);
+    CHECK_THAT(timeline(seen), !Catch::Contains("start app on n1"));
+}
+
+TEST_CASE("a missing halt script resets a node that fails fast") {
+    forecast_lab lab(configuration_text() +
+                     "package_name app\nnode_fail_fast_enabled yes\nrun_script /run\nhalt_script /halt\n");
+    lab.run("app", n1);
+    lab.state.alarms["app program_missing n1"].text = "node n1 could not run package app: /halt is missing on n1";
+    CHECK_THAT(timeline(lab.see({command(cluster::node_admin{"n1", false})})),
+               Catch::Contains("node n1 resets itself"));
 }
 
 TEST_CASE("on battery: what time alone brings is waited for") {

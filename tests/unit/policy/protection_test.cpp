@@ -450,6 +450,9 @@ TEST_CASE("a needed package avoids a node that is unfit for its follower, and no
     REQUIRE(s.lab.say(cluster::package_switching{"app", "n2", false}).accepted);
     CHECK(s.told().starts_with("n1: app has nowhere to go"));
     alarms["web program_missing n2"].text = "nginx.service is masked";
+    CHECK(s.told().starts_with("n1 ok"));  // such a node is tried last
+    alarms.clear();
+    alarms["web stray_part n2"].text = "nginx runs outside of systemd";
     CHECK(s.told().starts_with("n1: web would try n2 first, where app could not follow"));
     REQUIRE(s.lab.say(cluster::node_admin{"n2", false}).accepted);
     CHECK(s.told().find("would try") == std::string::npos);
