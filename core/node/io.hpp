@@ -66,9 +66,10 @@ struct process_exited {
     request_id request;
     std::int32_t code = 0;  // exit status, or -signal; 127 with `tail` when it could not be started
     bool timed_out = false;
-    std::string tail;        // end of its output
-    std::string as_printed;  // `tail` with its passwords, if it had any. It may be compared, but never shown
-    MAINSTAY_FIELDS(request, code, timed_out, tail, as_printed)
+    std::string tail;          // end of its output
+    std::string as_printed;    // `tail` with its passwords, if it had any. It may be compared, but never shown
+    bool not_started = false;  // the guard could not execute it, so it has done nothing
+    MAINSTAY_FIELDS(request, code, timed_out, tail, as_printed, not_started)
 };
 
 enum class call_outcome : std::uint8_t { ok, failed, unknown, not_running, on, off, off_assumed, count_ };

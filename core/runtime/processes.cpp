@@ -31,7 +31,7 @@ void processes::readable() {
             if (hosts_.erase(failed->request) > 0) {
                 events_.host_ended(failed->request, failed->reason);
             } else {
-                tell_exit({failed->request, 127, false, failed->reason});
+                tell_exit({.request = failed->request, .code = 127, .tail = failed->reason, .not_started = true});
             }
         } else if (const auto* gone = std::get_if<guard::exited>(&item.message)) {
             if (former_hosts_.erase(gone->request) > 0) {

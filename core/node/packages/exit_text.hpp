@@ -17,6 +17,11 @@ namespace mainstay::node {
 // The exit code of a process that ended while nobody watched it. Its real code is unknown.
 inline constexpr std::int32_t unseen_end = std::numeric_limits<std::int32_t>::min();
 
+// The guard and all shells report 126 or 127 if they can't execute a program.
+[[nodiscard]] inline bool is_missing_program(const process_exited& item) {
+    return item.code == 126 || item.code == 127;
+}
+
 [[nodiscard]] std::string how_it_ended(const process_exited& item);
 [[nodiscard]] std::string how_it_ended(const plugin_answer& item);
 // `disk: no such group`: which part of a package said it.

@@ -131,6 +131,7 @@ private:
         std::string said = {};                              // in its own words
         std::string how = {};                               // for the log: "exit 1, said: ..."
         bool plugin_died = false;                           // its process has ended before it answered
+        bool not_started = false;                           // the script could not be executed
     };
 
     // runner.cpp: the loop

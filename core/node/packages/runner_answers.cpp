@@ -16,13 +16,11 @@ using cluster::report;
 
 namespace {
 
-bool is_missing_program(const process_exited& exit) { return exit.code == 126 || exit.code == 127; }
-
 report start_verdict(const situation& now, const process_exited& exit) {
     if (exit.timed_out) return report::start_timeout;
-    // A program that is missing is a fault of this machine, and another node may have it. But exit 2 would reset this
-    // node if the package fails fast.
-    bool missing = is_missing_program(exit) && !now.config.node_fail_fast;
+    // A program that is missing is a fault of this machine, and another node may have it. But a script that lacks
+    // a command may have done half of its work, and a package that fails fast takes no such risk.
+    const bool missing = exit.not_started || (is_missing_program(exit) && !now.config.node_fail_fast);
     return exit.code == 2 || missing ? report::start_exit_2 : report::start_exit_1;
 }
 
@@ -170,7 +168,8 @@ runner::outcome runner::outcome_of_script(const step& done, const process_exited
     outcome end{.ok = exit.code == 0 && !exit.timed_out,
                 .verdict = start ? start_verdict(now_, exit) : halt_verdict(now_, exit),
                 .said = called(done.what, start) + ' ' + how_it_ended(exit),
-                .how = how_it_ended(exit)};
+                .how = how_it_ended(exit),
+                .not_started = exit.not_started};
     if (start || done.online || !is_missing_program(exit)) return end;
     // An earlier try of this halt may have unmounted the script.
     for (const auto& mount : now_.config.filesystems) {
@@ -223,7 +222,9 @@ void runner::started(held_part& held, const outcome& end, effects& out) {
     // The part is told to stop, unless its plugin says that nothing of it is here.
     bool script = held.how() == run_as::script;
     if (end.down) held.stage = part_stage::idle;
-    start_failed(end.verdict, script ? end.said : words_of(name_of(held.what), end.said), script, out);
+    // A script that could not be executed has left nothing behind, so it resets no node.
+    start_failed(end.verdict, script ? end.said : words_of(name_of(held.what), end.said), script && !end.not_started,
+                 out);
 }
 
 // The plugin's word is checked. A server that is not there gets a second look, because it may be on its way.

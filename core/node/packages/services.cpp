@@ -164,6 +164,13 @@ bool services::process_ended(situation& now, const process_exited& exit, time_po
     return false;
 }
 
+// Fail fast is for a service that has run. A reset brings no missing file back, and takes other packages down.
+void services::note_whether_it_ran(service& own, const process_exited& exit, time_point at) {
+    const bool is_first = own.started == time_point::min();
+    own.never_ran = is_missing_program(exit) && (is_first ? at < own.tried_until && own.adopted == never
+                                                          : own.never_ran && at < own.started + first_moment);
+}
+
 void services::ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out) {
     const auto& name = held.what.name;
     const auto& config = settings_of(now, held);
@@ -171,6 +178,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     own.process = request_id{};
     own.trial_ends = never;
     own.watch.stop(out);
+    note_whether_it_ran(own, exit, at);
     // Nothing starts beside what is not gone. The halt looks for those processes again, and fails if they are there.
     if (exit.timed_out && !now.maintained && !now.is_ending() && now.phase != runner_phase::over) {
         constexpr const char* survives = "has ended, but not all of its processes: they survive SIGKILL";
@@ -214,7 +222,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
         own.fails_at = at + time_to_look;
         suspects_ = true;
     } else {
-        failures_.push_back({name, how, config.fail_fast});
+        failures_.push_back({name, how, config.fail_fast && !own.never_ran});
     }
 }
 
@@ -353,7 +361,8 @@ void services::judge_early_ends(situation& now) {
     for (const auto& held : now.parts) {
         if (!by_script(held) || !has_ended_early(held.what.name)) continue;
         auto how = std::exchange(all_[held.what.name].ended_early, {});
-        if (!now.maintained) return failures_.push_back({held.what.name, how, settings_of(now, held).fail_fast});
+        const bool resets = settings_of(now, held).fail_fast && !all_[held.what.name].never_ran;
+        if (!now.maintained) return failures_.push_back({held.what.name, how, resets});
         ended_in_maintenance(now, held.what.name, how);
     }
 }

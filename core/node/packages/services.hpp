@@ -94,6 +94,7 @@ private:
         std::vector<std::uint64_t> halters;  // cmhaltserv: these are answered when it is gone
         bool unjudged = false;               // it has ended while the log was behind
         time_point steady_at = never;        // the warning that it dies again and again is taken back then
+        bool never_ran = false;              // each of its starts has ended at once, because a program is missing
         bool on_trial = false;
         bool trial_failed = false;  // an alarm stands for it
         time_point trial_ends = never;
@@ -107,9 +108,11 @@ private:
         service_watch watch;
         MAINSTAY_FIELDS(process, restarts, free_restarts, graced, tried_until, started, adopted, restart_at, back_off,
                         ended_early, halters, unjudged, steady_at, on_trial, trial_failed, trial_ends, last_end,
-                        fails_at, recount_at, sure_restarts, was_unsteady, excused_until, before_leaving, watch)
+                        fails_at, recount_at, sure_restarts, was_unsteady, excused_until, before_leaving, watch,
+                        never_ran)
     };
 
+    static void note_whether_it_ran(service& own, const process_exited& exit, time_point at);
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
     [[nodiscard]] bool may_end_for_free(const situation& now, const service& own, time_point at) const;

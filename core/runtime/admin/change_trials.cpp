@@ -113,10 +113,10 @@ void judge_replaced_service(const cluster::state& now, const package_config& bef
     const auto head = "the new command of " + name_of(*successor) + " can't be tried first. If it is wrong, ";
     if (resets && active_instances(now, before).size() > 1)
         return checking::add_error(found, after.where, "package_name",
-                                   head + "all nodes that run package " + after.name + " are reset at once",
+                                   head + "all nodes that run package " + after.name + " may be reset at once",
                                    "service_fail_fast_enabled no for this change. Put it back when the service runs");
     checking::add_warning(found, after.where, "package_name",
-                          head + cost_of_a_mistake(now, before) + (resets ? ". Each failure resets its node" : ""));
+                          head + cost_of_a_mistake(now, before) + (resets ? ". Each failure may reset its node" : ""));
 }
 
 void refuse_end_of_subnet_wait(const cluster::state& now, const package_config& before, const package_config& after,

@@ -179,6 +179,34 @@ TEST_CASE("fail fast says so with the service's failure") {
     CHECK(lab.fail_fast);
 }
 
+TEST_CASE("a service that could never be executed resets no node") {
+    auto config = web_package();
+    config.services[0].fail_fast = true;
+    config.services[0].restart_max = 1;
+    runner_lab lab(config);
+    lab.run();
+    const bool has_run = GENERATE(true, false);
+    lab.ends("run service:probe", has_run ? 1 : 127);
+    lab.ends("run service:probe", 127);
+    CHECK(lab.news().back() == "service_failed");
+    CHECK(lab.fail_fast == has_run);
+}
+
+TEST_CASE("with node_fail_fast_enabled, a node that lacks the scripts leaves the package to the next one") {
+    auto config = web_package();
+    config.node_fail_fast = true;
+    runner_lab lab(config);
+    lab.item.start(lab.out);
+    lab.go_on(lab.asked(), "run run_script");
+    const bool not_started = GENERATE(true, false);  // else the script lacks a command
+    REQUIRE(lab.item.process_ended({.request = lab.open.at("run run_script"), .code = 127, .not_started = not_started},
+                                   lab.now, lab.out));
+    lab.asked();
+    lab.go_on(lab.ends("run halt_script", GENERATE(0, 127)));
+    CHECK(lab.news() == words{not_started ? "start_exit_2" : "start_exit_1"});
+    CHECK_FALSE(lab.fail_fast);
+}
+
 TEST_CASE("a service is restarted as often as it may be, and knows the count") {
     auto config = web_package();
     config.services[0].restart_max = 2;

@@ -94,9 +94,9 @@ TEST_CASE("a new command of a multi-node package gets the warning too, with the 
                Catch::Contains("agent may fail on all nodes at once, and take front down"));
     CHECK_THAT(said_of("service_cmd /opt/typo\nexternal_script /opt/new\n"), Catch::Contains("two steps"));
     const std::string fails_fast = "service_cmd /opt/typo\nservice_fail_fast_enabled yes\n";
-    CHECK_THAT(said_of(fails_fast), Catch::Contains("warning") && Catch::Contains("resets its node"));
+    CHECK_THAT(said_of(fails_fast), Catch::Contains("warning") && Catch::Contains("may reset its node"));
     lab.run("agent@n1", small::n1);
-    CHECK_THAT(said_of(fails_fast), Catch::Contains("error") && Catch::Contains("are reset at once"));
+    CHECK_THAT(said_of(fails_fast), Catch::Contains("error") && Catch::Contains("may be reset at once"));
     lab.state.packages.at("agent@n3").start_took = duration{2'100'000};
     CHECK_THAT(said_of("service_cmd /opt/server\nrun_script_timeout 2\n"), Catch::Contains("needed 2.1 s"));
 }
