@@ -3,7 +3,8 @@
 namespace mainstay::node {
 
 survey::survey(const std::map<std::string, std::vector<std::string>>& paths_by_node, std::uint64_t first_id)
-    : question_round(survey_times, first_id) {
+    : question_round(!paths_by_node.empty() && is_of_a_move(paths_by_node.begin()->second) ? move_times : survey_times,
+                     first_id) {
     for (const auto& [name, paths] : paths_by_node) {
         add_node(name);
         for (auto first = paths.begin(); first != paths.end();) {

@@ -464,6 +464,13 @@ std::vector<std::string> side_effects(const cluster::state& state, const cluster
     return lines;
 }
 
+node_id new_node_of(const cluster::state& state, const cluster::package_move& move) {
+    const auto found = state.packages.find(move.package);
+    if (found == state.packages.end() || !found->second.active()) return {};
+    const auto node = target_of(state, move);
+    return node == found->second.owner ? node_id{} : node;
+}
+
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
     if (auto wrong = against_halting_outer_mount(state, halted_by(asked)); !wrong.empty()) return wrong;

@@ -39,6 +39,9 @@ private:
 // For `cluster run`, one for each package that it switches on.
 [[nodiscard]] std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked);
 
+// The node to which the move would take an active package. 0 = the package would not leave its node.
+[[nodiscard]] node_id new_node_of(const cluster::state& state, const cluster::package_move& move);
+
 // Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the
 // package back at once, or if another package would stay down because of it. Otherwise returns an empty string.
 [[nodiscard]] std::string against_sending(const cluster::state& state, const cluster::command_body& asked);

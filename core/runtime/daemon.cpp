@@ -115,6 +115,14 @@ public:
     bool work_beside(std::function<void()> work, std::function<void()> then) override {
         return beside_.run(std::move(work), std::move(then));
     }
+    void ask_over_networks(const port_watch::questions& where, looks_handler done) override {
+        const auto links = links_->status();
+        std::vector<std::string> left_out;
+        for (const auto& [name, paths] : where)
+            if (name != options_.node && !is_heard_over_a_network(*node_, links, name, boot_now()))
+                left_out.push_back(name);
+        surveys_->begin(where, left_out, std::move(done));
+    }
     void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) override {
         machine_->look_at_programs_now();
         std::vector<std::string> silent;
@@ -468,7 +476,9 @@ private:
     void start_surveys() {
         auto first = (std::uint64_t{store_->identity().boot.incarnation} << 32U) + 1;
         auto feeds = [this](node::input item) { feed(std::move(item)); };
-        surveys_ = std::make_unique<program_surveys>(loop_, options_.node, first, feeds);
+        surveys_ = std::make_unique<program_surveys>(
+            loop_, options_.node, first, feeds,
+            [this](const auto& questions, auto done) { return machine_->look_for_move(questions, std::move(done)); });
         auto run = [this](node::run_process item) { run_validation(std::move(item)); };
         script_validations::edge around{options_.node, feeds, run, [this] { return new_host_request(); }};
         validations_ = std::make_unique<script_validations>(loop_, first, std::move(around));
@@ -483,14 +493,7 @@ private:
         around.new_request = [this] { return new_host_request(); };
         around.unlocked = [this] { return units_.unlocked(); };
         around.key_in_use = [this] { return key_change_->key_in_use(); };
-        around.ask = [this](const port_watch::questions& where, looks_handler done) {
-            // A serial cable has no room for questions that can wait.
-            const auto links = links_->status();
-            std::vector<std::string> left_out;
-            for (const auto& [name, paths] : where)
-                if (!is_heard_over_a_network(*node_, links, name, boot_now())) left_out.push_back(name);
-            surveys_->begin(where, left_out, std::move(done));
-        };
+        around.ask = [this](const auto& where, auto done) { ask_over_networks(where, std::move(done)); };
         machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
     }
 

@@ -9,7 +9,9 @@
 #include <memory>
 #include <utility>
 
+#include "base/controls.hpp"
 #include "cluster/stray_words.hpp"
+#include "node/survey.hpp"
 #include "runtime/key_change.hpp"
 #include "runtime/plugin/loader.hpp"
 #include "runtime/program_files.hpp"
@@ -87,6 +89,18 @@ std::int64_t newest_change(const cluster_config& cluster, const options& places)
     return newest;
 }
 
+using texts_by_package = std::map<std::string, std::string>;
+
+// Each package has one finding. That of a plugin comes first, because it also tells that a halt may fail.
+texts_by_package lacks_of_packages(const configuration& config, const options& places,
+                                   const std::set<std::string>& begun, texts_by_package programs) {
+    auto found = missing_plugins(config, places.node, places.plugin_dir);
+    found.merge(programs);
+    found.merge(mounts_bound_to_fail(config, places.node, begun));
+    found.merge(addresses_bound_to_fail(config, places.node, host_addresses()));
+    return found;
+}
+
 }  // namespace
 
 machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge around)
@@ -96,6 +110,7 @@ machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge
       mount_reader_(loop),
       process_reader_(loop),
       program_reader_(loop),
+      move_reader_(loop),
       service_reader_(loop),
       ports_(loop, places_.node, {around_.ask, [this] { tell({told_.parts}); }}) {}
 
@@ -146,6 +161,8 @@ bool machine_watch::answered(const node::plugin_answer& item) {
 // The server of a package that is added now is often still running, and its start deals with that.
 void machine_watch::configuration_changed() {
     programs_changed_ = true;
+    // The check of this change may have warned of a missing file, and the status must not contradict it.
+    if (programs_seen_ && around_.core().settled()) look_for_missing_programs();
     ports_.configuration_changed();
     if (early_looks_ > 0) early_looks_ = early_looks_max;
 }
@@ -168,6 +185,30 @@ std::string machine_watch::plugin_or_store_trouble() const {
 void machine_watch::look_at_programs_now() {
     programs_changed_ = true;
     look_for_missing_programs();
+}
+
+bool machine_watch::look_for_move(const std::vector<std::string>& questions, program_files::handler done) {
+    std::vector<std::string> packages;
+    for (const auto& text : questions) packages.push_back(text.substr(std::min(text.size(), node::move_prefix.size())));
+    auto found = std::make_shared<texts_by_package>();
+    auto read = [found, config = around_.core().state().config, places = places_, begun = packages_begun(),
+                 only = std::set(packages.begin(), packages.end())] {
+        *found = lacks_of_packages(config, places, begun, missing_programs(config, places.node, {}, only));
+    };
+    return move_reader_.run(std::move(read), [this, found, packages, done = std::move(done)] {
+        constexpr std::size_t answer_max = 600;  // the answers have to fit into one message
+        std::vector<program_seen> answers;
+        bool is_news = false;
+        for (const auto& name : packages) {
+            const auto& lack = (*found)[name];
+            answers.push_back(
+                {.what = program_seen::kind::good, .digest = without_controls(lack.substr(0, answer_max))});
+            is_news = is_news || lack.empty() == missing_.contains(name);
+        }
+        // The status must not contradict the answer.
+        if (is_news) look_at_programs_now();
+        done(std::move(answers));
+    });
 }
 
 bool machine_watch::is_starting(const std::string& package) const {
@@ -290,12 +331,7 @@ void machine_watch::look_for_missing_programs() {
     auto at_boot = std::make_shared<std::vector<std::string>>();
     reads_programs_ = program_reader_.run(
         [config, missing, at_boot, places = places_, begun = packages_begun()] {
-            // Each package has one finding. That of a plugin comes first, because it also tells that a halt may fail.
-            auto programs = missing_programs(*config, places.node, *missing);
-            *missing = missing_plugins(*config, places.node, places.plugin_dir);
-            missing->merge(programs);
-            missing->merge(mounts_bound_to_fail(*config, places.node, begun));
-            missing->merge(addresses_bound_to_fail(*config, places.node, host_addresses()));
+            *missing = lacks_of_packages(*config, places, begun, missing_programs(*config, places.node, *missing));
             *at_boot = disks_in_fstab(*config, places.node);
             for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));
         },

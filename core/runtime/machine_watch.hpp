@@ -15,6 +15,7 @@
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
 #include "runtime/port_watch.hpp"
+#include "runtime/program_files.hpp"
 #include "runtime/stray_parts.hpp"
 #include "runtime/stray_servers.hpp"
 
@@ -41,6 +42,8 @@ public:
     void configuration_changed();
     // A check of the configuration looks at the programs too, and the status must not contradict it.
     void look_at_programs_now();
+    // Answers questions with move_prefix from a new look. Returns false if too many looks are waiting.
+    bool look_for_move(const std::vector<std::string>& questions, program_files::handler done);
     // A package may come and go between two looks. Its halt has ended what the first one saw.
     void halted(const std::string& package);
     // True when it is the answer to one of this class's calls.
@@ -80,6 +83,7 @@ private:
     beside mount_reader_;
     beside process_reader_;
     beside program_reader_;
+    beside move_reader_;
     beside service_reader_;
     port_watch ports_;
     std::uint64_t looks_ = 0;

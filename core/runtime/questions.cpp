@@ -96,11 +96,12 @@ private:
 }  // namespace
 
 struct program_surveys::body {
-    body(asio::io_context& loop, std::string name, std::uint64_t first_id, feed_handler out)
+    body(asio::io_context& loop, std::string name, std::uint64_t first_id, feed_handler out, move_looker looker)
         : rounds(loop, first_id, [this](node::paths_asked question) { ask(std::move(question)); }),
           files(loop),
           own_name(std::move(name)),
-          feed(std::move(out)) {}
+          feed(std::move(out)),
+          look_for_move(std::move(looker)) {}
 
     void ask(node::survey::question question) {
         if (question.node != own_name)
@@ -112,10 +113,11 @@ struct program_surveys::body {
     template <class Done>
     void look(const std::string& asker, std::uint64_t id, const std::vector<std::string>& paths, Done done) {
         if (!under_way.insert({asker, id}).second) return;
-        bool taken = files.look(paths, [this, asker, id, done = std::move(done)](auto seen) {
+        auto then = [this, asker, id, done = std::move(done)](auto seen) {
             under_way.erase({asker, id});
             done(id, std::move(seen));
-        });
+        };
+        bool taken = look_for_move && node::is_of_a_move(paths) ? look_for_move(paths, then) : files.look(paths, then);
         if (!taken) under_way.erase({asker, id});
     }
 
@@ -127,12 +129,13 @@ struct program_surveys::body {
     program_files files;
     std::string own_name;
     feed_handler feed;
+    move_looker look_for_move;
     std::set<question_key> under_way;  // looks on this machine
 };
 
 program_surveys::program_surveys(asio::io_context& loop, std::string own_name, std::uint64_t first_id,
-                                 feed_handler feed)
-    : body_(std::make_unique<body>(loop, std::move(own_name), first_id, std::move(feed))) {}
+                                 feed_handler feed, move_looker look_for_move)
+    : body_(std::make_unique<body>(loop, std::move(own_name), first_id, std::move(feed), std::move(look_for_move))) {}
 
 program_surveys::~program_surveys() = default;
 

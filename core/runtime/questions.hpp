@@ -19,9 +19,12 @@ class program_surveys {
 public:
     using handler = std::function<void(const program_looks&)>;
     using feed_handler = std::function<void(node::input)>;
+    // Answers questions with move_prefix, as program_files::look() answers the others.
+    using move_looker = std::function<bool(const std::vector<std::string>&, program_files::handler)>;
 
     // `first_id` is the first request id of this life of the daemon.
-    program_surveys(boost::asio::io_context& loop, std::string own_name, std::uint64_t first_id, feed_handler feed);
+    program_surveys(boost::asio::io_context& loop, std::string own_name, std::uint64_t first_id, feed_handler feed,
+                    move_looker look_for_move = {});
     ~program_surveys();
     program_surveys(const program_surveys&) = delete;
     program_surveys& operator=(const program_surveys&) = delete;

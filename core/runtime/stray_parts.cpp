@@ -198,7 +198,8 @@ std::vector<std::string> lost_addresses(const configuration& config, const std::
 }
 
 std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node,
-                                                    const std::map<std::string, std::string>& former) {
+                                                    const std::map<std::string, std::string>& former,
+                                                    const std::set<std::string>& only) {
     std::map<std::string, std::string> found;
     std::map<std::string, std::vector<named_program>> by_package;
     units::timely_systemd systemd;
@@ -206,7 +207,7 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     for (auto& item : programs_of(config)) {
         bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
         bool runs = item.required || item.keyword.starts_with("service_") || item.keyword.starts_with("fs_");
-        if (!here || !runs) continue;
+        if (!here || !runs || (!only.empty() && !only.contains(item.package))) continue;
         if (item.path.starts_with(unit_prefix)) {
             if (is_run_too_full())
                 found[item.package] = "/run is too full on " + node + ": systemd needs 16 MiB there to load a unit";

@@ -31,9 +31,11 @@ using mounted_devices = std::map<std::string, std::string>;
 
 // Returns for each package why this node could not run it, judged by its scripts and programs. It looks at files, and
 // may have to wait for them.
-// While systemd does not answer, the `former` findings about units stay.
-[[nodiscard]] std::map<std::string, std::string> missing_programs(
-    const configuration& config, const std::string& node, const std::map<std::string, std::string>& former = {});
+// While systemd does not answer, the `former` findings about units stay. If `only` has names, it looks at those
+// packages alone.
+[[nodiscard]] std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node,
+                                                                  const std::map<std::string, std::string>& former = {},
+                                                                  const std::set<std::string>& only = {});
 
 // The same for the plugins of the packages.
 [[nodiscard]] std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,

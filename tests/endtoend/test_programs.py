@@ -106,6 +106,37 @@ class Programs(MainstayCase):
         self.hactl("apply", code=0)
         self.assertFalse(os.path.exists(self.lab.path("node2", "/var/lib/misc/env.validate")))
 
+    def test_a_move_looks_at_its_target_first(self):
+        self.hactl("apply", code=0)
+        self.lab.hactl("node1", "package", "start", "mail", "node1")
+        # A node looks only once a minute by itself. The move asks another node, or its own.
+        for target, name, options in (("node2", "run", ["--plan"]), ("node3", "init", [])):
+            os.remove(self.lab.path(target, f"/etc/mainstay/mail-{name}"))
+            run = self.lab.hactl("node2", "package", "move", "mail", target, *options, check=False)
+            self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
+            self.assertIn(f"could not run package mail: /etc/mainstay/mail-{name} is missing on {target}", run.stderr)
+        self.lab.wait_running("mail", "node1")
+        self.assertNotIn("halt mail", self.lab.hactl("node1", "history").stdout)
+
+    def test_fail_fast_resets_no_standby_that_lacks_a_program(self):
+        lab = self.lab
+        head = "node_name node1\nnode_name node2\nnode_name node3\n"
+        lab.write("node1", "/etc/mainstay/packages/mail.conf", f"package_name mail\n{head}node_fail_fast_enabled yes\n"
+                  "run_script /etc/mainstay/mail-run\nhalt_script /etc/mainstay/mail-halt\n")
+        lab.write("node1", "/etc/mainstay/packages/probe.conf", f"package_name probe\n{head}service_name probe\n"
+                  "service_cmd /etc/mainstay/mail-probe\nservice_fail_fast_enabled yes\n")
+        self.hactl("apply", code=0)
+        for name in ("mail", "probe"):
+            lab.hactl("node1", "package", "enable", name)
+            lab.wait_running(name, "node1")
+        for name in ("run", "halt", "probe"):
+            os.remove(lab.path("node2", f"/etc/mainstay/mail-{name}"))
+        guard = lab.guard("node2")
+        lab.power_off("node1")
+        for name in ("mail", "probe"):
+            lab.wait_running(name, "node3")
+        self.assertEqual(lab.guard("node2"), guard)
+
     def test_a_node_that_is_down_is_a_warning(self):
         os.remove(self.lab.path("node3", "/etc/mainstay/mail-run"))
         self.lab.power_off("node3")

@@ -33,6 +33,11 @@ public:
                              plugin_catalog::trials_handler done) = 0;
     // `where`: the paths of programs, by node. `done` comes later, within some seconds.
     virtual void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) = 0;
+    // The same if the answer is optional. A node is left out if only a serial cable reaches it.
+    virtual void ask_over_networks(const std::map<std::string, std::vector<std::string>>& /*where*/,
+                                   looks_handler done) {
+        done({});
+    }
     // Calls external scripts with `validate` where they may run. `done` comes later, within minutes.
     virtual void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) = 0;
     // Gives a new key to these nodes, which must be heard. Each handler is called within half a minute.
