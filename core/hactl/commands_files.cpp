@@ -143,7 +143,7 @@ exit_code write_all_files(const context& c) {
         if (auto written = runtime::change_file(item); !written) return refuse(c, written.error().message);
     return say_done(c,
                     c.around.config_dir + " has what is in force" +
-                        (changes.empty() ? "" : "; a file that differed is kept as NAME.conf.unapplied"),
+                        (changes.empty() ? "" : "; a file that differed is kept as NAME.conf.unapplied*"),
                     !changes.empty());
 }
 
