@@ -229,8 +229,14 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     for (const auto& [package, programs] : by_package) {
         program_looks looks;
         for (const auto& item : programs) looks[node].seen[item.path] = look_at_program(item.path);
-        for (const auto& wrong : judge_programs(config, programs, looks))
-            if (wrong.severity == problem::level::error && !found.contains(package)) found[package] = wrong.message;
+        for (const auto& wrong : judge_programs(config, programs, looks)) {
+            if (wrong.severity != problem::level::error) continue;
+            found.emplace(package, wrong.message);
+            // A package has one finding. No other may hide that its halt would fail.
+            if (wrong.keyword != "halt_script" && !wrong.keyword.starts_with("external_")) continue;
+            found[package] = wrong.message;
+            break;
+        }
     }
     return found;
 }

@@ -33,11 +33,36 @@ bool is_program_of_the_system(const std::string& path) {
 using checking::position;
 using namespace findings;
 
+// The package itself, and then those that it needs on its node, directly or not.
+std::vector<std::string> needed_on_its_node(const configuration& config, const std::string& package) {
+    std::vector<std::string> beside{package};
+    for (std::size_t i = 0; i < beside.size(); ++i)
+        for (const auto& item : config.packages) {
+            if (item.name != beside[i]) continue;
+            for (const auto& need : item.dependencies)
+                if (need.up && need.location == dependency_config::place::same_node &&
+                    std::count(beside.begin(), beside.end(), need.package) == 0)
+                    beside.push_back(need.package);
+        }
+    return beside;
+}
+
 bool comes_with_a_mount(const configuration& config, const std::string& user, const std::string& path) {
     for (const auto& package : config.packages)
         for (const auto& item : package.filesystems)
             if (lies_below(path, item.directory) && always_runs_beside(config, user, package.name)) return true;
     return false;
+}
+
+// A script or a resource of a package that this one needs on its node may mount anything.
+bool may_get_files_from_others(const configuration& config, const package_config& package) {
+    if (!needs_one_on_its_node(package)) return false;
+    const auto beside = needed_on_its_node(config, package.name);
+    return std::any_of(beside.begin() + 1, beside.end(), [&config](const std::string& name) {
+        const auto* other = find_package(config, name);
+        return other == nullptr || !other->run_script.empty() || !external_scripts_of(*other).empty() ||
+               !other->resources.empty();
+    });
 }
 
 // In `cd /opt/app && ./server`, the second command is the one that has to work.
@@ -100,6 +125,7 @@ private:
     void service(const package_config& package, const service_config& item) {
         bool no_scripts = package.run_script.empty() && external_scripts_of(package).empty();
         bool bare = no_scripts && package.resources.empty() && package.filesystems.empty();
+        const bool stands_alone = package.resources.empty() && !may_get_files_from_others(config_, package);
         auto command = [&](const std::string& text, const char* keyword) {
             auto file = [&](const std::string& path, bool executable, bool needed) {
                 auto before = out_.size();
@@ -110,7 +136,6 @@ private:
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
                 // No script brings a file in $SGCONF: every node has its own copy of those.
-                bool stands_alone = package.resources.empty() && !needs_one_on_its_node(package);
                 bool is_local = (no_scripts && stands_alone) || is_program_of_the_system(path) ||
                                 lies_below(path, std::string(serviceguard::conf_directory));
                 out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";
@@ -249,17 +274,10 @@ configuration with_nodes_that_stay(const configuration& in_force, const cluster_
 }  // namespace
 
 bool findings::always_runs_beside(const configuration& config, const std::string& package, const std::string& other) {
-    std::vector<std::string> beside{package};
-    auto has = [&beside](const std::string& name) { return std::count(beside.begin(), beside.end(), name) > 0; };
-    for (std::size_t i = 0; i < beside.size(); ++i)
-        for (const auto& item : config.packages) {
-            if (item.name == other && item.everywhere()) return true;
-            if (item.name != beside[i]) continue;
-            for (const auto& need : item.dependencies)
-                if (need.up && need.location == dependency_config::place::same_node && !has(need.package))
-                    beside.push_back(need.package);
-        }
-    return has(other);
+    auto is_everywhere = [&other](const auto& item) { return item.name == other && item.everywhere(); };
+    if (std::any_of(config.packages.begin(), config.packages.end(), is_everywhere)) return true;
+    const auto beside = needed_on_its_node(config, package);
+    return std::count(beside.begin(), beside.end(), other) > 0;
 }
 
 std::string init_script_of(const plugin_instance& item, source_position& where) {

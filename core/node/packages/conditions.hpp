@@ -24,6 +24,8 @@ public:
     void follow_log(const view& now, const std::map<std::string, runner>& runners);
     // What the package lacks on this node.
     [[nodiscard]] std::vector<cluster::lacking> lacking(const view& now, const package_config& config) const;
+    // The last look, or an alarm from before the last boot, says that this node could not run the package.
+    [[nodiscard]] bool is_unfit_for(const view& now, const std::string& package) const;
     [[nodiscard]] std::set<std::string> subnets_down() const;
     [[nodiscard]] time_point deadline(time_point at) const;
     // A subnet of its addresses is down here.

@@ -580,6 +580,7 @@ void packages::tell_conditions(turn& now) {
         if (found == now.state.packages.end()) continue;
         const auto& maintained = found->second.maintained;
         item.maintained(maintained.has_value());
+        item.unfit(conditions_.is_unfit_for(now, item.config().name));
         if (maintained && maintained->awaits_look() && now.settled()) item.check_all_parts(maintained->look);
         if (maintained && maintained->look && now.settled()) item.check_services(maintained->look, now.out);
         item.ask_services(now.at, now.out);

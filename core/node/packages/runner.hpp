@@ -84,6 +84,7 @@ public:
     void needed_repairs(repair how_far, time_point at);
     void rests_on_restarts(bool rests) { now_.rests_on_restarts = rests; }
     void maintained(bool on) { now_.maintained = on; }
+    void unfit(bool is_so) { now_.unfit = is_so; }
     void ask_services(time_point at, effects& out);
     void stop_asking(effects& out) { services_.stop_asking(out); }
     // After a daemon restart, in this order, once the log is applied as far as by the daemon before.

@@ -165,10 +165,12 @@ bool services::process_ended(situation& now, const process_exited& exit, time_po
 }
 
 // Fail fast is for a service that has run. A reset brings no missing file back, and takes other packages down.
-void services::note_whether_it_ran(service& own, const process_exited& exit, time_point at) {
+void services::note_whether_it_ran(const situation& now, service& own, const process_exited& exit, time_point at) {
     const bool is_first = own.started == time_point::min();
-    own.never_ran = is_missing_program(exit) && (is_first ? at < own.tried_until && own.adopted == never
-                                                          : own.never_ran && at < own.started + first_moment);
+    // A shell or an interpreter that misses a file exits with other codes.
+    const bool lacks = is_missing_program(exit) || now.unfit;
+    own.never_ran = lacks && (is_first ? at < own.tried_until && own.adopted == never
+                                       : own.never_ran && at < own.started + first_moment);
 }
 
 void services::ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out) {
@@ -178,7 +180,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     own.process = request_id{};
     own.trial_ends = never;
     own.watch.stop(out);
-    note_whether_it_ran(own, exit, at);
+    note_whether_it_ran(now, own, exit, at);
     // Nothing starts beside what is not gone. The halt looks for those processes again, and fails if they are there.
     if (exit.timed_out && !now.maintained && !now.is_ending() && now.phase != runner_phase::over) {
         constexpr const char* survives = "has ended, but not all of its processes: they survive SIGKILL";

@@ -94,7 +94,7 @@ private:
         std::vector<std::uint64_t> halters;  // cmhaltserv: these are answered when it is gone
         bool unjudged = false;               // it has ended while the log was behind
         time_point steady_at = never;        // the warning that it dies again and again is taken back then
-        bool never_ran = false;              // each of its starts has ended at once, because a program is missing
+        bool never_ran = false;              // each of its starts has ended at once, because a file is missing
         bool on_trial = false;
         bool trial_failed = false;  // an alarm stands for it
         time_point trial_ends = never;
@@ -112,7 +112,7 @@ private:
                         never_ran)
     };
 
-    static void note_whether_it_ran(service& own, const process_exited& exit, time_point at);
+    static void note_whether_it_ran(const situation& now, service& own, const process_exited& exit, time_point at);
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
     [[nodiscard]] bool may_end_for_free(const situation& now, const service& own, time_point at) const;

@@ -72,6 +72,7 @@ struct situation {
     repair needed_repair = repair::none;              // in a package that it needs on this node
     time_point own_repair_grace = time_point::min();  // until then the end of a service may still follow from it
     bool rests_on_restarts = false;                   // a package that it needs may restart a part in place
+    bool unfit = false;                               // this node has seen that it lacks something for the package
     std::vector<runner_news> news;
 
     [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }
@@ -101,7 +102,7 @@ struct situation {
     [[nodiscard]] std::string plugin_instance_of(const part& item) const;
 
     MAINSTAY_FIELDS(generation, own_node, environment, parts, phase, halt_asked, reason, failed, hurried, maintained,
-                    behind, unsteady_until, own_repair, needed_repair, own_repair_grace, rests_on_restarts, news)
+                    behind, unsteady_until, own_repair, needed_repair, own_repair_grace, rests_on_restarts, news, unfit)
 };
 
 // When a part has ended, the resources that it may rest on are looked at. Their answers are awaited so long.

@@ -80,7 +80,10 @@ TEST_CASE("only the beginning of a very long mount point is kept, and the next l
 
 TEST_CASE("a program of the system is missed although the package needs another one") {
     configuration config;
-    auto& package = config.packages.emplace_back();
+    config.packages.resize(2);
+    config.packages[1].name = "db";
+    config.packages[1].run_script = "/bin/true";
+    auto& package = config.packages[0];
     package.name = "web";
     package.nodes = {"n1"};
     package.dependencies.emplace_back().package = "db";
@@ -89,6 +92,29 @@ TEST_CASE("a program of the system is missed although the package needs another 
     CHECK(runtime::missing_programs(config, "n1").empty());
     service.command = "/usr/local/bin/no-such-server";
     CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("no-such-server is missing on n1"));
+}
+
+TEST_CASE("any program is missed if no needed package has a script or a resource") {
+    configuration config;
+    for (const char* name : {"web", "app", "db"}) {
+        if (!config.packages.empty()) config.packages.back().dependencies.emplace_back().package = name;
+        config.packages.emplace_back().name = name;
+        config.packages.back().nodes = {"n1"};
+    }
+    config.packages[0].services.emplace_back().command = "/nowhere/server";
+    CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("server is missing on n1"));
+    config.packages[2].run_script = "/bin/true";
+    CHECK(runtime::missing_programs(config, "n1").empty());
+}
+
+TEST_CASE("nothing hides a script that the halt needs") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    package.nodes = {"n1"};
+    package.run_script = "/nowhere/run";
+    package.halt_script = "/nowhere/halt";
+    CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("/nowhere/halt is missing on n1"));
 }
 
 TEST_CASE("the name of a mount point adds no fields to its line") {
