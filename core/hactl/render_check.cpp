@@ -172,9 +172,9 @@ std::vector<std::string> things_under_way(const json& status) {
         if (state != "starting" && state != "halting") continue;
         auto name = text_of(package, "name");
         auto took = number_of(package, state == "starting" ? "start_took_us" : "halt_took_us");
-        out.push_back(
-            fmt::format("{} is still {} on {}{}", name, state, text_of(package, "node", "-"),
-                        took ? fmt::format("; last time that took {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
+        out.push_back(fmt::format(
+            "{} is still {} on {}{}", name, state, text_of(package, "node", "-"),
+            took ? fmt::format("; once before, that took up to {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
         for (const auto& alarm : member(status, "alarms"))
             if (auto text = text_of(alarm, "text"); text.find("package " + name + ' ') != std::string::npos)
                 out.push_back(

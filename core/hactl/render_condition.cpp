@@ -78,9 +78,13 @@ std::string each_error_once(std::string text, const json& status) {
         for (const auto& item : member(package, "disabled_by")) {
             auto reason = text_of(item, "reason");
             auto first = text.find(reason);
-            if (reason.size() < 42 || first == std::string::npos) continue;
+            // With two errors, the reader could not tell which one is meant.
+            const auto& all = member(package, "disabled_by");
+            auto is_other = [&reason](const json& each) { return text_of(each, "reason") != reason; };
+            if (reason.size() < 42 || first == std::string::npos || std::any_of(all.begin(), all.end(), is_other))
+                continue;
             for (std::size_t at = 0; (at = text.find(reason, first + reason.size())) != std::string::npos;)
-                text.replace(at, reason.size(), "the error that is shown above for " + text_of(package, "name"));
+                text.replace(at, reason.size(), "the error that was already shown for " + text_of(package, "name"));
         }
     return text;
 }

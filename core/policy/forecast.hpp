@@ -102,6 +102,8 @@ struct outset {
     std::map<node_id, std::set<std::string>> links_gone;  // heartbeat links that are down for a node already
     // Since when the present lease time is in force; if unset, an older, longer lease may still run.
     std::optional<time_point> times_since;
+    // For each node that is the only way between two others: a sentence that says so.
+    std::map<node_id, std::string> relays;
 };
 
 // Returns a sentence as the error if the request would be refused, makes no sense, or never comes to rest.

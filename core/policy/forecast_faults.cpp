@@ -13,10 +13,18 @@ namespace mainstay::policy {
 using cluster::package_phase;
 using cluster::report;
 
+// The model does not know what nodes do that are separated from each other.
+std::string forecaster::against_losing_relay(node_id node) const {
+    const auto found = from_.relays.find(node);
+    if (found == from_.relays.end()) return {};
+    return "this can't be foreseen, and all packages may go down: " + found->second + ". Repair the network first";
+}
+
 std::string forecaster::fail(node_id node) {
     auto name = state_.node_name(node);
     out_.happenings.back() = "node " + name + " fails";
     if (!alive(node)) return "node " + name + " is not in the cluster";
+    if (auto wrong = against_losing_relay(node); !wrong.empty()) return wrong;
     die(node);
     return {};
 }
@@ -120,6 +128,7 @@ std::string forecaster::fail_link(const link_fails& item) {
     }
     if (!item.link.empty() && !links_gone_[item.node].contains(item.link))
         return "node " + name + " has no heartbeat link " + item.link;
+    if (auto wrong = against_losing_relay(item.node); !wrong.empty()) return wrong;
     if (!left.empty()) {
         tell("node " + name + " is heard over " + left + " alone", "link_down", "warning", item.node);
         lose_subnets(item.node, subnets_gone(item.node));

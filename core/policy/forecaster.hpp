@@ -87,6 +87,7 @@ private:
     void set_lost_for_sure(node_id node, time_point acknowledged);
 
     // ---- forecast_faults.cpp: the faults ----
+    [[nodiscard]] std::string against_losing_relay(node_id node) const;
     std::string fail(node_id node);
     std::string come_back(node_id node);
     std::string fail(const std::string& package);

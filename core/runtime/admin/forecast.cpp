@@ -214,7 +214,10 @@ forecast_answer<std::vector<policy::happening>> read_happenings(const cluster::s
 policy::outset outset_of(const node::node& core, const std::vector<link_status>& links, time_point now,
                          wall_time wall) {
     auto out = node::outset_of(core, now, wall);
-    out.links_gone = links_gone(core.state(), standing_of(core, links, now));
+    const auto standing = standing_of(core, links, now);
+    out.links_gone = links_gone(core.state(), standing);
+    for (node_id node : standing.present)
+        if (auto why = needs_as_relay(core.state(), standing, node); !why.empty()) out.relays[node] = std::move(why);
     return out;
 }
 

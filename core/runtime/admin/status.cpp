@@ -93,6 +93,10 @@ private:
     }
 
     // A leader with a quorum is heard: what this node knows of the others is of now.
+    // Its service runs again. The log still has the stop, which ends when the node joins.
+    [[nodiscard]] bool is_back_from_stop(const cluster::node_state& item, node_id id) const {
+        return item.halted && cluster::is_shutdown(item.halted_by.actor) && is_joining(core_.look(), id);
+    }
     [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
 
     void add_quorum(json& out) const {
@@ -168,7 +172,8 @@ private:
                 out["state"] = "fenced";
                 break;
             default:
-                out["state"] = item.halted || state_.halted                            ? (works ? "halting" : "halted")
+                out["state"] = is_back_from_stop(item, id)                             ? "joining"
+                               : item.halted || state_.halted                          ? (works ? "halting" : "halted")
                                : is_fresh() && has_other_history(core_.look(now_), id) ? "waiting"
                                : is_joining(core_.look(), id)                          ? "joining"
                                : (is_fresh() && !is_unheard(id)) || present(id)        ? "running"

@@ -258,6 +258,14 @@ TEST_CASE("a start that is only expected to fail may strand the package that nee
                Catch::Contains("package app may stay down, because db may stay on n2"));
 }
 
+TEST_CASE("no forecast promises a failover after the loss of a node that others need to hear each other") {
+    forecast_lab lab;
+    lab.from.relays[n3] = "n1 and n2 hear each other only through n3";
+    CHECK_THAT(lab.refusal({policy::node_fails{n3}}), Catch::Contains("only through n3"));
+    CHECK_THAT(lab.refusal({policy::link_fails{n3, ""}}), Catch::Contains("only through n3"));
+    CHECK(lab.refusal({policy::node_fails{n2}}).empty());
+}
+
 TEST_CASE("a failover tries a node that lacks something last") {
     forecast_lab lab(configuration_text() + "package_name app\n");
     lab.run("app", n1);

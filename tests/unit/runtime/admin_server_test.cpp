@@ -658,6 +658,16 @@ TEST_CASE("without a quorum the status says what this node has seen of its own p
     }
 }
 
+TEST_CASE("a node whose service was started again is not shown as halting") {
+    cluster_lab past;
+    past.run("db", n1);
+    past.say(cluster::node_admin{"n1", false}, "shutdown@n1");
+    admin_lab lab;
+    client item(lab);
+    lab.backend.restart(past);
+    CHECK(item.call("status")["result"]["nodes"][0]["state"] == "joining");
+}
+
 TEST_CASE("check names a fencing device that is known to fail, unless the files change it") {
     std::string text = "cluster_name lab\n";
     for (const char* name : {"n1", "n2", "n3"})
