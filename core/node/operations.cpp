@@ -90,6 +90,18 @@ std::string changes_since(const std::deque<happened>& history, log_index entry) 
     return text.empty() ? text : ": " + text;
 }
 
+std::string against_overtaken_move(const std::deque<happened>& history, const std::string& package, log_index entry,
+                                   wall_time asked) {
+    for (auto item = history.rbegin(); item != history.rend() && item->index > entry; ++item) {
+        const bool is_request = item->event == "package_move_asked" || item->event == "package_start_asked";
+        // An older request may reach this node late.
+        if (is_request && !item->refused && item->package == package && item->when >= asked)
+            return "another request came while the nodes looked at their files (" + item->text + " by " + item->actor +
+                   "). This move is dropped; ask again if you still want it";
+    }
+    return {};
+}
+
 bool node_is_empty(const cluster::state& state, const std::string& node) {
     return verdict_on(state, cluster::node_admin{node, false}, {}, {}).over;
 }

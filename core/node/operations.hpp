@@ -20,6 +20,9 @@ namespace mainstay::node {
 
 // Tells the administrator the first entries after `entry` that may have spoilt a plan made then.
 [[nodiscard]] std::string changes_since(const std::deque<happened>& history, log_index entry);
+// A move has waited since `asked`, when the log ended with `entry`. Returns a refusal if it would undo a newer request.
+[[nodiscard]] std::string against_overtaken_move(const std::deque<happened>& history, const std::string& package,
+                                                 log_index entry, wall_time asked);
 
 class operations {
 public:

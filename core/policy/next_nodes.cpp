@@ -377,6 +377,14 @@ bool halts_change_places(const configuration& config) {
            });
 }
 
+// Adds the present and the next node of an active package.
+void add_places(packages_by_node& all, const cluster::state& state, const plan& after, const std::string& name) {
+    const auto& item = state.packages.at(name);
+    if (!item.active()) return;
+    for (const auto node : {item.owner, after.find(name)->where})
+        if (node) all[state.node_name(node)].insert(cluster::package_of(name));
+}
+
 }  // namespace
 
 // The packages that need one of the lost node are halted before anything starts. That makes room on their nodes.
@@ -469,6 +477,31 @@ node_id new_node_of(const cluster::state& state, const cluster::package_move& mo
     if (found == state.packages.end() || !found->second.active()) return {};
     const auto node = target_of(state, move);
     return node == found->second.owner ? node_id{} : node;
+}
+
+packages_by_node places_of_move(const cluster::state& state, const cluster::package_move& move) {
+    const auto target = new_node_of(state, move);
+    if (!target) return {};
+    packages_by_node all;
+    for (const auto node : {state.packages.at(move.package).owner, target})
+        all[state.node_name(node)].insert(move.package);
+    if (const auto then = state_after(state, move)) {
+        const plan after(*then);
+        for (const auto& name : cluster::tied_packages(state, move.package)) add_places(all, state, after, name);
+    }
+    return all;
+}
+
+packages_by_node places_of_node_halt(const cluster::state& state, node_id node) {
+    if (!state.nodes.contains(node)) return {};
+    const auto after = plan(state).without(node);
+    std::set<std::string> names;
+    for (const auto& [name, item] : state.packages)
+        if (item.active() && item.owner == node && names.insert(name).second)
+            names.merge(cluster::tied_packages(state, name));
+    packages_by_node all;
+    for (const auto& name : names) add_places(all, state, after, name);
+    return all;
 }
 
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {

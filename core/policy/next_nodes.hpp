@@ -42,6 +42,13 @@ private:
 // The node to which the move would take an active package. 0 = the package would not leave its node.
 [[nodiscard]] node_id new_node_of(const cluster::state& state, const cluster::package_move& move);
 
+// The names of packages, by node.
+using packages_by_node = std::map<std::string, std::set<std::string>>;
+// Where packages may be halted or started because of the move.
+[[nodiscard]] packages_by_node places_of_move(const cluster::state& state, const cluster::package_move& move);
+// The same if the node is halted.
+[[nodiscard]] packages_by_node places_of_node_halt(const cluster::state& state, node_id node);
+
 // Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the
 // package back at once, or if another package would stay down because of it. Otherwise returns an empty string.
 [[nodiscard]] std::string against_sending(const cluster::state& state, const cluster::command_body& asked);

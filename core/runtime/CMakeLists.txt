@@ -53,6 +53,7 @@ mainstay_library(runtime
   admin/change_trials.cpp
   admin/explain.cpp
   admin/forecast.cpp
+  admin/fresh_look.cpp
   admin/handlers_access.cpp
   admin/handlers_commands.cpp
   admin/handlers_configuration.cpp

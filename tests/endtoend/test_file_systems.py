@@ -114,7 +114,11 @@ class SeveralAtOnce(PackageCase):
     def test_one_that_can_not_be_mounted_takes_the_other_down_again(self):
         os.rmdir(self.lab.path("node2", "/var/lib/misc/more"))
         refused = self.lab.hactl("node3", "package", "move", "data", "node2", check=False)
-        self.assertIn("/var/lib/misc/more is no directory", refused.stdout + refused.stderr)
+        self.assertIn("/var/lib/misc/more is missing on node2", refused.stderr)
+        self.lab.hactl("node3", "package", "halt", "data")
+        failed = self.lab.hactl("node3", "package", "start", "data", "node2", check=False)
+        self.assertIn("/var/lib/misc/more is no directory", failed.stdout + failed.stderr)
         self.lab.wait("it was tried", lambda: "node2" in self.disabled_on("data"))
+        self.lab.hactl("node3", "package", "enable", "data")
         self.lab.wait_running("data", "node1")
         self.assertEqual(self.mounted("node2"), [False, False])

@@ -20,6 +20,7 @@ resource_name daemon
 service_name mail_probe
   service_cmd /etc/mainstay/mail-probe --every 5
 """
+ONLY_SCRIPTS = PACKAGE[:PACKAGE.index("external_script")]
 NAMES = ("run", "halt", "check", "init", "probe")
 
 
@@ -117,6 +118,53 @@ class Programs(MainstayCase):
             self.assertIn(f"could not run package mail: /etc/mainstay/mail-{name} is missing on {target}", run.stderr)
         self.lab.wait_running("mail", "node1")
         self.assertNotIn("halt mail", self.lab.hactl("node1", "history").stdout)
+
+    def test_a_move_and_a_node_halt_look_at_the_halt_script_first(self):
+        self.lab.write("node1", "/etc/mainstay/packages/mail.conf", ONLY_SCRIPTS)
+        self.hactl("apply", code=0)
+        for node, command in (("node1", ["package", "move", "mail", "node3"]), ("node2", ["node", "halt", "node2"])):
+            self.lab.hactl("node3", "package", "start", "mail", node)
+            for name in ("run", "halt"):  # the first must not hide the second
+                os.remove(self.lab.path(node, f"/etc/mainstay/mail-{name}"))
+            run = self.lab.hactl("node3", *command, check=False)
+            self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
+            self.assertIn(f"/etc/mainstay/mail-halt is missing on {node}", run.stderr)
+            self.lab.wait_running("mail", node)
+            self.script("halt", nodes=[node])
+            self.lab.hactl("node3", "package", "halt", "mail")
+
+    def test_a_move_looks_at_the_new_node_of_a_package_that_has_to_give_way(self):
+        lab = self.lab
+        lab.write("node1", "/etc/mainstay/packages/probe.conf",
+                  "package_name probe\nnode_name node2\nnode_name node3\ndependency_name mail\n"
+                  "dependency_condition mail = UP\ndependency_location different_node\n"
+                  "service_name probe\nservice_cmd /etc/mainstay/mail-probe\n")
+        lab.write("node1", "/etc/mainstay/packages/mail.conf", ONLY_SCRIPTS + "priority 1\n")
+        self.hactl("apply", code=0)
+        for name, node in (("mail", "node1"), ("probe", "node2")):
+            lab.hactl("node1", "package", "enable", name)
+            lab.wait_running(name, node)
+        os.remove(lab.path("node3", "/etc/mainstay/mail-probe"))
+        run = lab.hactl("node1", "package", "move", "mail", "node2", check=False)
+        self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
+        self.assertIn("mail-probe is missing on node3", run.stderr)
+        self.assertNotIn("halt probe", lab.hactl("node1", "history").stdout)
+
+    def test_fail_fast_resets_no_standby_that_is_unfit(self):
+        lab = self.lab
+        lab.write("node1", "/etc/mainstay/packages/probe.conf",
+                  "package_name probe\nnode_name node1\nnode_name node2\nservice_name probe\n"
+                  "service_cmd /usr/bin/perl /etc/mainstay/mail-perl\nservice_fail_fast_enabled yes\n")
+        self.script("perl", "sleep 1000;\n", nodes=["node1"])
+        self.hactl("apply", code=0)
+        lab.hactl("node1", "package", "enable", "probe")
+        lab.wait_running("probe", "node1")
+        lab.wait("the alarm", lambda: "could not run package probe" in lab.hactl("node2", "history").stdout)
+        guard = lab.guard("node2")
+        lab.power_off("node1")
+        lab.wait("the failure", lambda: "service probe exit 2" in lab.hactl("node3", "history").stdout)
+        lab.wait("the halt", lambda: "probe on node2: halted" in lab.hactl("node3", "history").stdout, limit_s=30)
+        self.assertEqual(lab.guard("node2"), guard)
 
     def test_fail_fast_resets_no_standby_that_lacks_a_program(self):
         lab = self.lab

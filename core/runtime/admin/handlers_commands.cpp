@@ -1,17 +1,14 @@
 // The commands that need more than one line in the table: which log command they mean, and what they look up first.
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "cluster/dependents.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
-#include "cluster/unfit_node.hpp"
 #include "model/problem.hpp"
+#include "node/operations.hpp"
 #include "node/peers/hearing.hpp"
-#include "node/survey.hpp"
 #include "policy/next_nodes.hpp"
+#include "runtime/admin/fresh_look.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/json_text.hpp"
 #include "runtime/admin/quorum.hpp"
@@ -47,23 +44,12 @@ std::vector<std::string> untried_in_plan(const admin_request& r) {
     return names;
 }
 
-// The node raises an alarm for what it lacks, but that is not in the log yet. So a copy of the state gets that alarm.
-std::string against_move_after(const program_looks& answers, const cluster::state& state,
+// `then` has the alarms of a fresh look. The leader does not know them yet, and would still choose an unfit node.
+std::string against_move_after(const cluster::state& then, const cluster::state& state,
                                const cluster::package_move& move) {
-    std::optional<cluster::state> then;
-    for (const auto& [node, look] : answers)
-        for (const auto& [question, seen] : look.seen) {
-            if (seen.digest.empty()) continue;
-            if (!then) then = state;
-            const auto package = question.substr(node::move_prefix.size());
-            then->alarms[fmt::format("{} {} {}", package, cluster::program_event, node)].text =
-                cluster::unfit_text(node, package, seen.digest);
-        }
-    if (!then) return {};
-    // The leader does not know of the lack yet, and would still choose that node.
-    if (const auto node = policy::new_node_of(state, move); node != policy::new_node_of(*then, move))
-        return policy::against_sending(*then, cluster::package_move{move.package, state.node_name(node)});
-    return policy::against_sending(*then, move);
+    if (const auto node = policy::new_node_of(state, move); node != policy::new_node_of(then, move))
+        return policy::against_sending(then, cluster::package_move{move.package, state.node_name(node)});
+    return policy::against_sending(then, move);
 }
 
 }  // namespace
@@ -120,19 +106,15 @@ void package_halt(admin_request& r) {
     submit(r, cluster::package_halt_asked_on{name, where});
 }
 
-// A node looks at its files only once a minute. So it is asked to look now, before a package that serves is halted.
 void package_move(admin_request& r) {
     const cluster::package_move move{r.package_name(), r.node_name()};
-    const auto target = policy::new_node_of(r.state(), move);
-    if (!target) return submit(r, move);
-    std::vector<std::string> questions{std::string(node::move_prefix) + move.package};
-    for (const auto& name : cluster::tied_packages(r.state(), move.package))
-        questions.push_back(std::string(node::move_prefix) + name);
-    r.backend().ask_over_networks({{r.state().node_name(target), std::move(questions)}},
-                                  [self = r.shared_from_this(), move](const program_looks& answers) {
-                                      const auto wrong = against_move_after(answers, self->state(), move);
-                                      wrong.empty() ? submit(*self, move) : self->error(refused, wrong);
-                                  });
+    look_afresh(r, policy::places_of_move(r.state(), move),
+                [move, known = r.state().applied, asked = wall_now()](admin_request& self, const auto& then) {
+                    auto wrong = node::against_overtaken_move(self.core().history(), move.package, known, asked);
+                    if (wrong.empty() && then) wrong = against_move_after(*then, self.state(), move);
+                    self.assumed = then;
+                    wrong.empty() ? submit(self, move) : self.error(refused, wrong);
+                });
 }
 
 void package_disable(admin_request& r) {
@@ -172,7 +154,12 @@ void node_halt(admin_request& r) {
     const cluster::command_body asked{cluster::node_admin{r.text("node"), false}};
     auto more = relays_in_plan(r);
     if (auto names = untried_in_plan(r); !names.empty()) more["untried"] = std::move(names);
-    more.empty() ? submit(r, asked) : plan(r, asked, more);
+    if (!r.is_true("plan") || !r.state().formed()) return submit(r, asked);
+    look_afresh(r, policy::places_of_node_halt(r.state(), r.state().find_node(r.text("node"))),
+                [asked, more](admin_request& self, const auto& then) {
+                    self.assumed = then;
+                    plan(self, asked, more);
+                });
 }
 
 // Its daemon may end at any time afterwards.

@@ -53,7 +53,7 @@ admin_request::admin_request(admin_backend& backend, admin_caller caller, admin_
 admin_request::~admin_request() = default;
 
 std::shared_ptr<const cluster::state> admin_request::copy_of_state() const {
-    return std::make_shared<const cluster::state>(state());
+    return assumed ? assumed : std::make_shared<const cluster::state>(state());
 }
 
 const json& admin_request::params() const { return parsed_->params; }

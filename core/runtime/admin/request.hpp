@@ -88,8 +88,9 @@ public:
         if (!taken) error(admin_error::refused, "too many long questions at once; ask again in a moment");
     }
 
-    std::optional<watch_filter> watches;  // `watch` sets it for the connection
-    std::shared_ptr<void> place;          // among the waiting commands of a user
+    std::optional<watch_filter> watches;            // `watch` sets it for the connection
+    std::shared_ptr<const cluster::state> assumed;  // if set, copy_of_state() returns this
+    std::shared_ptr<void> place;                    // among the waiting commands of a user
 
 private:
     struct parsed;

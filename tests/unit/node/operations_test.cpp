@@ -240,6 +240,21 @@ TEST_CASE("what has spoilt a plan is named: the first of what was accepted since
           ": package move web on n2 by bob@n2; halt web on n1: move; a by n1; and 1 more, see hactl history");
 }
 
+TEST_CASE("a move that has waited does not undo a newer request") {
+    std::deque<happened> history(1);
+    history[0].index = log_index{5};
+    history[0].when = wall_time{200};
+    history[0].event = "package_move_asked";
+    history[0].text = "package move web on n3";
+    history[0].package = "web";
+    CHECK_THAT(against_overtaken_move(history, "web", log_index{4}, wall_time{100}), Catch::Contains("web on n3"));
+    CHECK(against_overtaken_move(history, "db", log_index{4}, wall_time{100}).empty());
+    CHECK(against_overtaken_move(history, "web", log_index{5}, wall_time{100}).empty());
+    CHECK(against_overtaken_move(history, "web", log_index{4}, wall_time{300}).empty());
+    history[0].refused = true;
+    CHECK(against_overtaken_move(history, "web", log_index{4}, wall_time{100}).empty());
+}
+
 TEST_CASE("a command with a plan is waited for as the command itself") {
     operations_lab lab;
     lab.run("web", n1);
