@@ -172,6 +172,13 @@ node_id target_of(const cluster::state& state, const cluster::package_move& move
     return plan(state).without(state.packages.at(move.package).owner).find(move.package)->where;
 }
 
+// A halt turns switching off, and a start leaves it off.
+std::string way_to_force(const std::string& package, const std::string& node) {
+    return fmt::format(
+        "To try it all the same: hactl package halt {0}; hactl package start {0} {1}; hactl package enable {0}",
+        package, node);
+}
+
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
     if (found == state.packages.end() || !found->second.active()) return {};
@@ -184,8 +191,8 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
         return "node " + state.node_name(node) +
                " does not confirm the log, so the package would not start there: see hactl status";
     if (auto awaited = node && node != owner ? awaited_resource(state, move.package, node) : ""; !awaited.empty())
-        return "the start on " + state.node_name(node) + " would wait: " + awaited +
-               ". To try it all the same: hactl package halt " + move.package + ", then hactl package start";
+        return "the start on " + state.node_name(node) + " would wait: " + awaited + ". " +
+               way_to_force(move.package, state.node_name(node));
     if (auto copy = copy_of_service_on(state, move.package, node); node != owner && !copy.empty()) return copy;
     if (auto inner = against_ending_inner_mount(state, move.package); node != owner && !inner.empty()) return inner;
     if (auto wait = node && node != owner ? against_unready_need(state, move.package, node) : ""; !wait.empty())
@@ -200,8 +207,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
             move.package, state.node_name(node), link);
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
-    return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +
-           ", then hactl package start";
+    return lack + ". The node looks again every 5 s. " + way_to_force(move.package, state.node_name(node));
 }
 
 std::string against_moving(const cluster::state& state, const cluster::package_move& move) {

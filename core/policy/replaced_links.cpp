@@ -38,7 +38,7 @@ std::string who_is_not_reached(const cluster::state& state, const view& seen) {
         return "on a link of the new configuration, there is no answer from " + listed(silent);
     if (expected > 1)
         return "on a link of the new configuration, " + self +
-               " reaches nobody: look at its addresses, and at firewalls";
+               " reaches nobody: look at its addresses, at its mainstayd.log, and at firewalls";
     return "on a link of the new configuration, " + self + " and " + listed(silent) + " do not hear each other";
 }
 
