@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <fstream>
 #include <memory>
 
 namespace mainstay::runtime {
@@ -59,7 +60,22 @@ std::vector<host_address> host_addresses() {
         found.prefix = prefix_of(item->ifa_netmask);
         out.push_back(std::move(found));
     }
+    int arp_ignore = 0;
+    std::ifstream("/proc/sys/net/ipv4/conf/all/arp_ignore") >> arp_ignore;
+    mark_hidden(out, arp_ignore);
     return out;
+}
+
+void mark_hidden(std::vector<host_address>& all, int arp_ignore) {
+    if (arp_ignore != 1 && arp_ignore != 2) return;
+    auto is_on_lo = [](const host_address& item) { return item.label == "lo" || item.label.starts_with("lo:"); };
+    for (auto& item : all) {
+        if (!is_on_lo(item) || item.address.v6 || is_of_package(item)) continue;
+        // Any other address on lo may be reached by a route.
+        item.is_hidden = std::any_of(all.begin(), all.end(), [&](const host_address& other) {
+            return !is_on_lo(other) && contains(ip_subnet{other.address, other.prefix}, item.address);
+        });
+    }
 }
 
 std::vector<ip_subnet> host_networks() {

@@ -14,10 +14,14 @@ struct host_address {
     std::string label;  // eth0; eth0:ms of an IPv4 address that relocatable-ip has added
     ip_address address;
     unsigned prefix = 0;
+    bool is_hidden = false;  // the machine does not answer for it on its network, so another one can use it
 };
 
 // Returns the addresses of all interfaces. The list is also empty if the kernel does not answer.
 [[nodiscard]] std::vector<host_address> host_addresses();
+
+// Sets `is_hidden`. The servers behind a load balancer have its address on lo, and set arp_ignore.
+void mark_hidden(std::vector<host_address>& all, int arp_ignore);
 
 // Returns the same addresses as `here` for parse_files().
 [[nodiscard]] std::vector<ip_subnet> host_networks();

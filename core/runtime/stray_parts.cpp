@@ -171,7 +171,7 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
         for (const auto& item : relocatable_addresses(config.cluster, package)) {
             auto wanted = parse_address(item.address);
             auto here = std::find_if(addresses.begin(), addresses.end(), [&](const auto& each) {
-                return wanted && each.address == *wanted && !is_of_package(each);
+                return wanted && each.address == *wanted && !is_of_package(each) && !each.is_hidden;
             });
             if (here != addresses.end()) found[package.name] = item.address + ", on " + here->label;
         }
@@ -245,9 +245,16 @@ std::map<std::string, std::string> addresses_bound_to_fail(const configuration& 
                                                            const std::vector<host_address>& here) {
     std::map<std::string, std::string> found;
     for (const auto& package : config.packages) {
+        if (!package.may_run_on(node)) continue;
+        for (const auto& own : here) {
+            if (!own.is_hidden) continue;
+            for (const auto& item : relocatable_addresses(config.cluster, package))
+                if (parse_address(item.address) == own.address)
+                    found.emplace(package.name,
+                                  fmt::format("{} has {} by itself, on {}", node, item.address, own.label));
+        }
         // A script or a needed package may make the interface.
-        if (!package.may_run_on(node) || !package.external_pre_scripts.empty() || !package.dependencies.empty())
-            continue;
+        if (!package.external_pre_scripts.empty() || !package.dependencies.empty()) continue;
         auto look = [&](const std::string& address, const std::string& subnet, const std::string& interface) {
             if (const auto why = against_address(package, subnet, interface, here); !why.empty())
                 found.emplace(package.name, fmt::format("{} has no interface on {}: {}", address, node, why));

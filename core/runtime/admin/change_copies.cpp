@@ -207,13 +207,17 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
 
 problems about_strays_left_behind(const cluster::state& now, const configuration& wanted) {
     problems found;
+    auto is_taken_out = [&now](const package_config& package, const std::string& node) {
+        const auto* before = now.find_package(package.name);
+        return before != nullptr && before->may_run_on(node) && !package.may_run_on(node);
+    };
     for (const auto& package : wanted.packages)
         for (const auto& node : wanted.cluster.nodes)
-            if (!package.may_run_on(node.name) && now.alarms.contains(cluster::stray_alarm(package.name, node.name)))
+            if (is_taken_out(package, node.name) && now.alarms.contains(cluster::stray_alarm(package.name, node.name)))
                 checking::add_warning(found, package.where, "package_name",
                                       "a part of " + package.name + " is active on " + node.name +
-                                          " outside of the cluster. This change ends the alarm stray_part, but not "
-                                          "that part: stop it there");
+                                          " outside of the cluster. If this change ends the alarm stray_part, that "
+                                          "part still runs: stop it there");
     for (const auto& package : wanted.packages) warn_of_strays_out_of_sight(now, package, found);
     for (const auto& [id, node] : now.nodes) {
         if (node_named(wanted.cluster, node.name) != nullptr) continue;

@@ -25,6 +25,21 @@ TEST_CASE("an address that the machine has is no package's, unless it is at work
     CHECK(stray_parts(config, {}, host_addresses(), {}).empty());
 }
 
+TEST_CASE("an address on lo for which the machine does not answer makes only that machine unfit") {
+    configuration config;
+    auto& web = config.packages.emplace_back();
+    web.name = "web";
+    web.addresses.push_back({"10.77.0.100", "10.77.0.0/24", {}});
+    std::vector<host_address> here{{"eth0", *parse_address("10.77.0.1"), 24},
+                                   {"lo", *parse_address("10.77.0.100"), 32}};
+    const int arp_ignore = GENERATE(0, 1);
+    mark_hidden(here, arp_ignore);
+    CHECK(stray_parts(config, {}, here, {}).contains("web") == (arp_ignore == 0));
+    CHECK(addresses_bound_to_fail(config, "n1", here).contains("web") == (arp_ignore == 1));
+    web.nodes = {"n2"};
+    CHECK(addresses_bound_to_fail(config, "n1", here).empty());
+}
+
 TEST_CASE("a standby notices a missing source of a bind mount, and another file system on its mount point") {
     configuration config;
     auto& package = config.packages.emplace_back();
