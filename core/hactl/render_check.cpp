@@ -66,8 +66,12 @@ std::string lack_of_protection(const json& status) {
             ++packages;
             with_next += text_of(package, "next").empty() ? 0 : 1;
         }
-        if (packages > 0 && with_next == packages)
-            return fmt::format("no failover if node {} dies: {}", text_of(fault, "name"), text_of(fault, "why"));
+        if (packages == 0 || with_next != packages) continue;
+        // The packages of that node may fail over, and take the place of another one.
+        const auto why = text_of(fault, "why");
+        const bool displaces = why.find(" would have to ") != std::string::npos;
+        return fmt::format("{} if node {} dies: {}", displaces ? "a package stays down" : "no failover",
+                           text_of(fault, "name"), why);
     }
     return {};
 }

@@ -50,9 +50,10 @@ std::string packages(const json& forecast, const console& to) {
         auto before = text_of(item, "before", "-");
         auto after = text_of(item, "after", "-");
         bool interrupted = is_set(item, "interrupted");
-        auto outage = interrupted                ? text_of(member(item, "outage"), "text", "for good")
-                      : is_set(item, "starting") ? "still starts"
-                                                 : "none";
+        auto outage = interrupted                     ? text_of(member(item, "outage"), "text", "for good")
+                      : is_set(item, "starting")      ? "still starts"
+                      : after == "-" && before != "-" ? "for good"
+                                                      : "none";
         bool lost = interrupted && member(item, "outage").is_null();
         out.add({{{text_of(item, "name", "-")}},
                  {{before}},

@@ -46,6 +46,9 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     CHECK(health_of(exposed).level == health::ok);  // it has no other node, and that is its configuration
     exposed["packages"][0]["next"] = "n2";
     CHECK(health_of(exposed).text == "no failover if node n1 dies: no fence");
+    auto displacing = exposed;
+    displacing["protection"]["faults"][0]["why"] = "test would have to make room, and has nowhere to go";
+    CHECK_THAT(health_of(displacing).text, Catch::StartsWith("a package stays down if node n1 dies: test"));
     auto by_choice = exposed;
     by_choice["alarms"] = {{{"severity", "critical"}, {"configured", true}, {"text", "fencing none"}}};
     CHECK(health_of(by_choice).text == "fencing none; no failover if node n1 dies: no fence");
