@@ -18,6 +18,7 @@ mainstay_library(policy
   protection_proof.cpp
   replaced_links.cpp
   restarts.cpp
+  short_limits.cpp
   start_in_doubt.cpp
   subnet_outage.cpp
   LINK mainstay_cluster)

@@ -13,6 +13,7 @@
 #include "model/arbitrator_place.hpp"
 #include "policy/forecaster.hpp"
 #include "policy/nested_mounts.hpp"
+#include "policy/short_limits.hpp"
 #include "policy/start_in_doubt.hpp"
 #include "policy/subnet_outage.hpp"
 
@@ -119,6 +120,7 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
         warn("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node");
     if (cluster::has_failed_start(state_, name, node))
         warn("last start of " + there + " has failed: this one may fail too");
+    if (auto slow = start_limit_too_short(state_, name); !slow.empty()) warn(slow);
     // A third node may be lost only in this forecast. It has shown at which end the link is broken.
     const auto link_of = began_with_two_ ? cluster::doubtful_link_of : cluster::silent_link_of;
     if (auto link = link_of(state_, *state_.find_package(name), node); !link.empty() && node != before_[name])
@@ -169,6 +171,8 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
         if (!begun_.emplace(name, item.generation, item.phase).second) return;
         next.what = pending::kind::halt_done;
         next.when = later(item.halt_took, "halt " + name);
+        if (auto slow = halt_limit_too_short(state_, name); !slow.empty())
+            tell(slow, "package_failed", "warning", item.owner);
         if (auto inner = package_mounted_inside(state_, name); !inner.empty())
             tell("package " + inner + " has a file system inside one of " + name + ": this halt may fail, or end " +
                      inner,

@@ -17,6 +17,7 @@
 #include "policy/decide.hpp"
 #include "policy/nested_mounts.hpp"
 #include "policy/restarts.hpp"
+#include "policy/short_limits.hpp"
 #include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
@@ -367,10 +368,15 @@ std::string against_letting_go(const cluster::state& state, const cluster::packa
 // A move is the way to try a repair, so it is not refused for this.
 std::vector<std::string> warnings_of_move(const cluster::state& state, const cluster::package_move& move) {
     const auto found = state.packages.find(move.package);
-    if (state.alarms.empty() || found == state.packages.end() || !found->second.active()) return {};
-    const auto node = target_of(state, move);
-    if (!node || !cluster::has_failed_start(state, move.package, node)) return {};
-    return {"warning: the last start of " + move.package + " on " + state.node_name(node) + " has failed"};
+    if (found == state.packages.end() || !found->second.active()) return {};
+    std::vector<std::string> warnings;
+    for (const auto& slow : {halt_limit_too_short(state, move.package), start_limit_too_short(state, move.package)})
+        if (!slow.empty()) warnings.push_back("warning: " + slow);
+    const auto node = state.alarms.empty() ? node_id{} : target_of(state, move);
+    if (node && cluster::has_failed_start(state, move.package, node))
+        warnings.push_back("warning: the last start of " + move.package + " on " + state.node_name(node) +
+                           " has failed");
+    return warnings;
 }
 
 // The place of a package may depend on what else runs on a node, or on where a more important one starts again.

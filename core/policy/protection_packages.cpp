@@ -10,6 +10,7 @@
 #include "model/relocatable_addresses.hpp"
 #include "policy/examiner.hpp"
 #include "policy/restarts.hpp"
+#include "policy/short_limits.hpp"
 #include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
@@ -41,7 +42,7 @@ std::string why_start_may_fail(const cluster::state& state, const std::string& n
         return name + " has a check that has never passed, and may fail at its next start";
     if (!cluster::parts_warned_of(state, name, "service_busy").empty())
         return name + " does not serve according to its check, and its next start may wait for that";
-    return {};
+    return start_limit_too_short(state, name);
 }
 
 // A stray server that is known now would be older than the halt. judge() goes by that.

@@ -357,3 +357,16 @@ TEST_CASE("the plan of a move warns if the clients may not reach the new node") 
     db.addresses.front().address = "10.78.0.100";
     CHECK_FALSE(cluster::has_address_beside(lab.state, db, "eth0", n2));
 }
+
+TEST_CASE("a forecast warns of a time limit that the last start or halt would have missed") {
+    forecast_lab lab(configuration_text() +
+                     "package_name slow\nexternal_script /opt/s\nrun_script_timeout 2\nhalt_script_timeout 2\n");
+    lab.run("slow", n1);
+    auto& slow = lab.state.packages.at("slow");
+    auto of_move = [&] { return timeline(lab.see({command(cluster::package_move{"slow", "n2"})})); };
+    slow.start_took = slow.halt_took = duration{1'000'000};
+    CHECK_THAT(of_move(), !Catch::Contains("may fail"));
+    slow.start_took = slow.halt_took = duration{3'000'000};
+    CHECK_THAT(of_move(), Catch::Contains("the last halt of slow took 3.0 s") &&
+                              Catch::Contains("the last start of slow took 3.0 s"));
+}

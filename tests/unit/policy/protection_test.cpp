@@ -793,6 +793,26 @@ TEST_CASE("a package whose new script has not ended yet is not protected") {
     CHECK(s.told().starts_with("n1: web has a new part that has never started"));
 }
 
+TEST_CASE("a package whose last start took longer than its limit allows now is not protected") {
+    situation s(text(two_strips) + "  run_script_timeout 2\n  halt_script_timeout 2\n");
+    auto& web = s.lab.state.packages.at("web");
+    const cluster::package_move move{"web", "n2"};
+    web.start_took = web.halt_took = duration{2'000'000};
+    CHECK(s.told().starts_with("n1 ok"));
+    CHECK(policy::side_effects(s.lab.state, move).empty());
+    web.start_took = web.halt_took = duration{3'000'000};
+    CHECK(s.told().starts_with("n1: the last start of web took 3.0 s"));
+    CHECK(policy::side_effects(s.lab.state, move).size() == 2);
+}
+
+TEST_CASE("the limit of a start holds for each step, so the sum of the steps may be above it") {
+    situation s(text(two_strips) + "  run_script_timeout 2\n  external_script /opt/second\n");
+    s.lab.state.packages.at("web").start_took = duration{3'000'000};
+    CHECK(s.told().starts_with("n1 ok"));
+    s.lab.state.packages.at("web").start_took = duration{5'000'000};
+    CHECK(s.told().starts_with("n1: the last start of web took 5.0 s"));
+}
+
 TEST_CASE("a package on another node that needs a lost one has to be able to start again") {
     situation s(text(two_strips) +
                 "package_name app\n  node_name n3\n  dependency_name web\n"

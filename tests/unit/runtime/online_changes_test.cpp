@@ -5,6 +5,7 @@
 
 #include "base/limits.hpp"
 #include "cluster/configuration.hpp"
+#include "cluster/stray_words.hpp"
 #include "model/rules/link_places.hpp"
 #include "model/syntax/print.hpp"
 #include "support/small_cluster.hpp"
@@ -322,4 +323,17 @@ TEST_CASE("a package that waits for its subnet takes no change that would make i
     CHECK_THAT(said_of("node_fail_fast_enabled yes\n" + address), Catch::Contains("would reset its node"));
     CHECK_THAT(said_of(""), Catch::Contains("would fail"));
     CHECK(said_of("log_level 1\n" + address).empty());
+}
+
+TEST_CASE("a change warns of a stray part only if it takes that node out of the list") {
+    const auto head = small::configuration_text() + "package_name a\nnode_name n1\n";
+    small::cluster_lab lab(head + "node_name n2\n");
+    auto warnings = [&](const std::string& lines) {
+        return runtime::about_strays_left_behind(lab.state, cluster::parse_canonical(head + lines).value()).size();
+    };
+    lab.state.alarms[cluster::stray_alarm("a", "n3")].text = "n3 was never in the list";
+    CHECK(warnings("") == 0);
+    lab.state.alarms[cluster::stray_alarm("a", "n2")].text = "n2 is in the list";
+    CHECK(warnings("node_name n2\n") == 0);
+    CHECK(warnings("") == 1);
 }
