@@ -63,6 +63,7 @@ void node::take(turn& now, const input& item) {
                                     std::to_string(paused.pause.count() / 1'000'000) +
                                     " s, or its hardware clock was set: what it was told before counts no more");
                        note_pause(now, packages_.runners(), paused.pause);
+                       peers_.measure_clocks_anew();
                        if (!mutated(mutation::sleep_unnoticed))
                            lease_.dates().stood_still(now.at, paused.pause, now.times.member_timeout);
                    },

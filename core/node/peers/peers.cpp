@@ -51,6 +51,10 @@ sender_clock* peers::clock_of(node_id from, boot_id boot) {
     return found == peers_.end() || found->second.boot != boot ? nullptr : &found->second.clock;
 }
 
+void peers::measure_clocks_anew() {
+    for (auto& [node, known] : peers_) known.clock.measure_anew();
+}
+
 void peers::told_lineage(node_id from, bool ours, time_point now) {
     auto found = peers_.find(from);
     if (found == peers_.end()) return;

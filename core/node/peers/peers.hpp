@@ -75,6 +75,7 @@ public:
     bool machine_lives(node_id from, boot_id boot, time_point now);
     // The clock of that life of the peer, or nullptr if that life is not the newest that was heard.
     [[nodiscard]] sender_clock* clock_of(node_id from, boot_id boot);
+    void measure_clocks_anew();
     void told_lineage(node_id from, bool ours, time_point now);
     // A beat in order; false when an equal or newer one was seen (another link's copy).
     bool beat_heard(node_id from, const beat& item, time_point sent, time_point now);

@@ -25,7 +25,8 @@ time_point sender_clock::date(time_point sent, time_point echo, time_point arriv
     bool answers = echo <= arrived && echo >= arrived - timeout / 2;
     auto later = std::clamp(sent - quick_sent_, -lasts, lasts);
     auto dated = quick_arrived_ + later + later / drift;
-    if (newest_ == time_point::min() || answers || later == lasts || dated >= arrived) {
+    if (!has_measure_ || answers || later == lasts || dated >= arrived) {
+        has_measure_ = true;
         quick_sent_ = sent;
         dated = quick_arrived_ = arrived;
     } else if (later > lasts / 10 && dated >= arrived - timeout) {
