@@ -83,9 +83,11 @@ std::string each_error_once(std::string text, const json& status) {
             auto is_other = [&reason](const json& each) { return text_of(each, "reason") != reason; };
             if (reason.size() < 42 || first == std::string::npos || std::any_of(all.begin(), all.end(), is_other))
                 continue;
-            // An alarm that says nothing else keeps its words. They are not in brackets.
-            for (std::size_t at = 0; (at = text.find('(' + reason, first + reason.size())) != std::string::npos;)
-                text.replace(at + 1, reason.size(), "the error that was already shown for " + text_of(package, "name"));
+            // An alarm that says nothing else keeps its words: no bracket and no colon stands before them.
+            for (const std::string lead : {"(", ": "})
+                for (std::size_t at = 0; (at = text.find(lead + reason, first + reason.size())) != std::string::npos;)
+                    text.replace(at + lead.size(), reason.size(),
+                                 "the error that was already shown for " + text_of(package, "name"));
         }
     return text;
 }

@@ -125,3 +125,15 @@ TEST_CASE("passwords are hidden") {
     const std::string harmless = "  stonith_param password_file /etc/k\nthe time has passed now\n\n";
     CHECK(mainstay::without_secrets(harmless, {}, {}) == harmless);
 }
+
+TEST_CASE("a long error of a package is shown once, but an alarm that has no other words keeps them") {
+    const std::string error = "start_exit_2: nginx: ngnix.service did not start: failed, exit-code";
+    const std::string same = "the error that was already shown for web";
+    nlohmann::json status;
+    status["packages"][0]["name"] = "web";
+    status["packages"][0]["disabled_by"][0]["reason"] = error;
+    const auto first = "web: switching off on n1: " + error + '\n';
+    CHECK(each_error_once(first + "off on n2: " + error, status) == first + "off on n2: " + same);
+    CHECK(each_error_once(first + "down (" + error + ')', status) == first + "down (" + same + ')');
+    CHECK(each_error_once(first + "ALARM    " + error, status) == first + "ALARM    " + error);
+}
