@@ -12,6 +12,8 @@ namespace {
 // Founding entries have no time of their own.
 std::optional<wall_time> time_of(const consensus::entry& entry) {
     if (const auto* boot = std::get_if<consensus::boot_entry>(&entry.body)) return boot->when;
+    if (const auto* set = std::get_if<consensus::voter_set>(&entry.body))
+        return set->when == wall_time{} ? std::nullopt : std::optional(set->when);
     const auto* data = std::get_if<consensus::payload>(&entry.body);
     auto item = data != nullptr ? decode<cluster::command>(data->data) : std::nullopt;
     if (!item || item->when == wall_time{}) return std::nullopt;

@@ -52,6 +52,19 @@ TEST_CASE("a state of the past is folded from the log") {
     CHECK(encode(*told.at(kept, {INT64_MAX})) == encode(told.lab.state));
 }
 
+// The voter set that ends a tie carries the proof, so it puts the packages of the other node down.
+TEST_CASE("a voter set does not count before its time") {
+    story told;
+    const auto before = encode(told.lab.state);
+    const wall_time later{told.started.us + 60'000'000};
+    told.lab.apply({term{1, n1}, consensus::voter_set{.version = 2, .voters = {{n2, store_id{102}}}, .when = later}});
+    consensus::durable_state kept;
+    kept.log = told.lab.log;
+    kept.commit = told.lab.index;
+    CHECK(encode(*told.at(kept, {later.us - 1})) == before);
+    CHECK(encode(*told.at(kept, later)) != before);
+}
+
 TEST_CASE("it begins with the snapshot; what is older is refused, with the time from which on it is known") {
     story told;
     consensus::durable_state kept;
