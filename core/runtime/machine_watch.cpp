@@ -197,6 +197,7 @@ bool machine_watch::look_for_move(const std::vector<std::string>& questions, pro
     };
     return move_reader_.run(std::move(read), [this, found, packages, done = std::move(done)] {
         constexpr std::size_t answer_max = 600;  // the answers have to fit into one message
+        forget_own_mounts(*found, packages_begun());
         std::vector<program_seen> answers;
         bool is_news = false;
         for (const auto& name : packages) {
@@ -218,6 +219,7 @@ bool machine_watch::is_starting(const std::string& package) const {
 }
 
 void machine_watch::halted(const std::string& package) {
+    if (reads_programs_) halted_during_look_.insert(cluster::package_of(package));
     if (ports_.halted(package)) tell({told_.parts});
     // A start that is undone may have failed because of a stray part, which is then still there.
     if (is_starting(package) && told_.parts.contains(package)) return;
@@ -329,6 +331,7 @@ void machine_watch::look_for_missing_programs() {
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>(missing_);
     auto at_boot = std::make_shared<std::vector<std::string>>();
+    halted_during_look_.clear();
     reads_programs_ = program_reader_.run(
         [config, missing, at_boot, places = places_, begun = packages_begun()] {
             *missing = lacks_of_packages(*config, places, begun, missing_programs(*config, places.node, *missing));
@@ -340,6 +343,9 @@ void machine_watch::look_for_missing_programs() {
             reads_programs_ = false;
             programs_seen_ = true;
             missing_ = std::move(*missing);
+            auto begun = packages_begun();
+            begun.merge(halted_during_look_);
+            if (forget_own_mounts(missing_, begun)) programs_changed_ = true;
             tell({told_.parts});
             if (programs_changed_) look_for_missing_programs();
         });

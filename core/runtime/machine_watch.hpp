@@ -89,6 +89,7 @@ private:
     std::uint64_t looks_ = 0;
     int early_looks_ = 0;
     bool reads_programs_ = false;
+    std::set<std::string> halted_during_look_;
     bool reads_mounts_ = false;
     bool reads_processes_ = false;
     bool programs_changed_ = false;

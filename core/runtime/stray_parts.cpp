@@ -95,6 +95,8 @@ std::string package_around(const configuration& config, const package_config& pa
     return name;
 }
 
+constexpr const char* another_mount = "another file system is mounted on ";
+
 // `device` is mounted on the item's directory. False if that may be the item itself, which a start takes over.
 bool is_another_mount(const filesystem_config& item, const std::string& source, const std::string& device) {
     std::error_code unknown;
@@ -294,10 +296,17 @@ std::map<std::string, std::string> mounts_bound_to_fail(const configuration& con
             const auto mounted = device_at.find(package.dependencies.empty() ? guard::real_path(directory) : directory);
             if (mounted == device_at.end() || directories.count(directory) > 1) continue;
             if (is_another_mount(item, source, mounted->second))
-                (found[package.name] = "another file system is mounted on ").append(directory).append(" on ") += node;
+                (found[package.name] = another_mount).append(directory).append(" on ") += node;
         }
     }
     return found;
+}
+
+bool forget_own_mounts(std::map<std::string, std::string>& found, const std::set<std::string>& begun) {
+    auto may_be_own = [&begun](const auto& item) {
+        return begun.contains(item.first) && item.second.starts_with(another_mount);
+    };
+    return std::erase_if(found, may_be_own) > 0;
 }
 
 std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,

@@ -51,6 +51,10 @@ using mounted_devices = std::map<std::string, std::string>;
                                                                       const std::string& node,
                                                                       const std::set<std::string>& begun);
 
+// A look takes time. A package that has begun meanwhile may have made the mount that was found. Returns true if such a
+// finding was taken out.
+bool forget_own_mounts(std::map<std::string, std::string>& found, const std::set<std::string>& begun);
+
 // The plugin instances of those addresses of the `running` packages that this machine does not have.
 [[nodiscard]] std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running,
                                                       const std::vector<host_address>& addresses);

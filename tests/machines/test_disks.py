@@ -58,6 +58,18 @@ class Disks(MachinesCase):
         self.on("node2", "umount -l /srv; rm /sbin/fsck.ext4; hactl cluster check")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "/sbin/fsck.ext4 is missing on node2")
 
+    def test_the_mount_of_a_start_is_not_taken_for_another_one(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.on(node, "mkdir /mnt/v1 /mnt/v2 /mnt/v3 /mnt/v4 /mnt/v5")
+        # Each change begins a look at the machine, and the start runs beside that look.
+        for name in ("v1", "v2", "v3", "v4", "v5"):
+            self.machines.write("node1", "/root/v.conf", f"package_name {name}\nfs_name tmpfs\nfs_type tmpfs\n"
+                                f"fs_directory /mnt/{name}\ndependency_name web\ndependency_condition web = UP\n")
+            self.on("node1", "hactl package add v.conf")
+        self.on("node1", "hactl cluster check")
+        self.assertNotIn("another file system", self.on("node1", "hactl history --json"))
+
     def test_a_user_neither_passes_for_the_server_nor_writes_after_the_halt(self):
         self.boot(1)
         self.machines.write("node1", "/etc/systemd/system/shop.service", "[Service]\nType=forking\nPIDFile=/srv/pid\n"

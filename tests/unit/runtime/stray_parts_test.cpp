@@ -59,6 +59,19 @@ TEST_CASE("a standby notices a missing source of a bind mount, and another file 
     CHECK_THAT(mounts_bound_to_fail(config, "n1", {})["web"], Catch::StartsWith("another file system is mounted"));
 }
 
+TEST_CASE("a mount is no finding if its package has begun during the look") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    package.filesystems = {{.name = "tmpfs", .directory = "/proc", .type = "tmpfs"}};
+    auto found = mounts_bound_to_fail(config, "n1", {});
+    found["db"] = "/opt/db is missing on n1";
+    CHECK_FALSE(forget_own_mounts(found, {"db"}));
+    CHECK(found.size() == 2);
+    CHECK(forget_own_mounts(found, {"db", "web"}));
+    CHECK_FALSE(found.contains("web"));
+}
+
 TEST_CASE("a standby notices a mount point that is not there, inside a file system of another package") {
     temp_dir dir;
     configuration config;
