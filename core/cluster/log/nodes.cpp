@@ -86,6 +86,8 @@ halt_failures failed_halts(const waiting& now, node_id node) {
     return found;
 }
 
+constexpr const char* not_over = " has begun already, but is not over: hactl status shows the active packages";
+
 // Node 0 stands for all nodes.
 bool runs_nothing(const state& current, node_id id) {
     return std::none_of(current.packages.begin(), current.packages.end(),
@@ -189,6 +191,8 @@ void apply(fold& at, const node_admin& body) {
                          (node.status == node_status::up
                               ? " is stopping. To keep the node halted, repeat this when it has left"
                               : " did not finish its stop. To keep the node halted, repeat this when it is back"));
+    if (node.halted && !body.run && !takes_over && !is_drained && !runs_nothing(at.state, id))
+        return at.refuse("the halt of node " + body.node + not_over);
     if (node.halted == !body.run && !takes_over && !is_drained)
         return at.refuse("node " + body.node +
                          (!body.run         ? " is halted already"
@@ -286,6 +290,8 @@ std::string already_so(const state& current, const node_admin& asked) {
 // ---- cluster_admin ------------------------------------------------------------------------------
 
 void apply(fold& at, const cluster_admin& body) {
+    if (at.state.halted && !body.run && !runs_nothing(at.state, {}))
+        return at.refuse(std::string("the halt of the cluster") + not_over);
     if (at.state.halted == !body.run)
         return at.refuse(body.run ? "the cluster is running already; hactl node run NODE for a node that is halted"
                                   : "the cluster is halted already");

@@ -20,6 +20,12 @@ struct row {
 const auto nothing = [](cluster_lab&) {};
 const auto web_on_n1 = [](cluster_lab& lab) { lab.run("web", n1); };
 const auto halted = [](cluster_lab& lab) { lab.say(cluster::cluster_admin{false}); };
+auto begun(cluster::command_body halt) {
+    return [halt = std::move(halt)](cluster_lab& lab) {
+        lab.run("web", n1);
+        lab.say(halt, "bob@n2");
+    };
+}
 const auto n2_lost = [](cluster_lab& lab) { lab.lose(n2); };
 const auto fence_of_n1 = [](cluster_lab& lab) {
     lab.lose(n1);
@@ -170,6 +176,10 @@ std::vector<row> rows() {
         {"node run of what runs", nothing, cluster::node_admin{"n1", true}, "not halted"},
         {"cluster halt", nothing, cluster::cluster_admin{false}, nullptr},
         {"cluster halt twice", halted, cluster::cluster_admin{false}, "halted already"},
+        {"cluster halt during a cluster halt", begun(cluster::cluster_admin{false}), cluster::cluster_admin{false},
+         "is not over"},
+        {"node halt during a node halt", begun(cluster::node_admin{"n1", false}), cluster::node_admin{"n1", false},
+         "is not over"},
         {"cluster run of what runs", nothing, cluster::cluster_admin{true}, "running already"},
         {"event", nothing, cluster::cluster_event{n1, "ups", "ups_on_battery", "warning", {}}, nullptr},
         {"power action", nothing, cluster::power_action{n1, true, "x"}, nullptr},
