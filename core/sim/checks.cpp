@@ -331,6 +331,9 @@ void world::check_may_fence(const machine& where, const std::string& target) {
             !theirs->state().nodes.contains(state.find_node(where.name)))
             return count("mark_fence_deaf");
         if (us == hears.end() || now_ - us->second.last > silence) return count("mark_fence_deaf");
+        // A guest that is deaf since its pause can't answer. So its beats count as late, and no voter hears it.
+        if (const auto woke = victim->second->woke_at; us->second.last <= woke && now_ - woke > limit)
+            return count("mark_fence_deaf");
         // It hears again for a moment only, and its word of that is still on the way.
         if (now_ - us->second.since <= limit / 2) return count("mark_fence_deaf");
     }

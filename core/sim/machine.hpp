@@ -94,6 +94,7 @@ struct world::machine {
     log_index links_since;            // the log entry that brought the new links
     std::set<std::string> reached;    // nodes that have answered over the new links
     duration paused_until{0};
+    duration woke_at{0};               // the end of the last pause that the guest has noticed
     duration core_stalls_until{0};     // a pause in which the heartbeat thread goes on
     std::deque<node::input> inbox;     // came in while it was paused
     std::deque<node::store> unsynced;  // told to the disk, not yet durable

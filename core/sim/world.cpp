@@ -358,6 +358,7 @@ void world::guest_goes_on(machine& where, duration paused) {
     // What its hardware clock tells (runtime/standstill.hpp); what is shorter nobody notices.
     constexpr duration noticed{2'000'000};
     auto life = where.daemon_life;
+    if (paused >= noticed) where.woke_at = now_;
     if (paused >= noticed) step(where, node::stood_still{paused});
     if (where.daemon_life == life) step(where, node::tick{});
     for (auto& item : std::exchange(where.inbox, {}))
