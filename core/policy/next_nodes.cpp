@@ -208,7 +208,8 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
             move.package, state.node_name(node), link);
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
-    return lack + ". The node looks again every 5 s. " + way_to_force(move.package, state.node_name(node));
+    return lack + ". That is from its last look, and it looks again every 5 s. " +
+           way_to_force(move.package, state.node_name(node));
 }
 
 std::string against_moving(const cluster::state& state, const cluster::package_move& move) {
