@@ -1,6 +1,7 @@
 """Cut links: the minority stops and is proven dead before anything starts elsewhere; one link of two is no failure."""
 import contextlib
 import re
+import time
 import unittest
 
 from cluster import program
@@ -258,6 +259,8 @@ class Network(NetworkCase):
     def test_a_node_halt_waits_for_the_port_of_a_node_that_has_just_booted(self):
         self.lab.power_off("node2")
         self.lab.cut("node2", "eth0")
+        # An answer over eth0 counts for a second and four beats. Only a machine of the lab boots in less.
+        time.sleep(3)  # pace: of the fault
         self.lab.power_on("node2")
         self.lab.wait("node2 has joined again", lambda: self.kinds("node1", node="node2").count("node_joined") >= 2)
         self.lab.hactl("node1", "node", "halt", "node1")

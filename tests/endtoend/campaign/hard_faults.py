@@ -148,3 +148,6 @@ def nobody_hears_anybody(site, dice):
     for_a_while(dice, 1, 8)
     site.split()
     yield Due(packages=site.clients, shot=busy)
+    # A lease may still end when the new leader is known, but has not acknowledged the node yet. No status shows that.
+    for_a_while(dice, 1, 2)
+    yield Due(packages=site.clients, shot=busy)
