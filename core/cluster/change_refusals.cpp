@@ -184,6 +184,14 @@ problem told_of_whole(const package_config& from, const package_config& to, cons
     return told(added->where, "fs_name", text);
 }
 
+// The package is on its way to run, and may have this change then.
+bool waiting_is_enough(const package_state& item, const package_config& from, const package_config& to) {
+    const bool will_run = item.phase == package_phase::starting
+                              ? item.wish.halt_by.empty()
+                              : item.phase == package_phase::halting && item.wish.to_run();
+    return will_run && !item.maintained && needs_down(from, to, true).empty() && against_hiding(from, to).empty();
+}
+
 void say_of_package(const state& now, const std::string& name, const package_state& item, const state& after,
                     problems& found) {
     auto wrong = against_change(now, name, item, after);
@@ -200,11 +208,7 @@ void say_of_package(const state& now, const std::string& name, const package_sta
                                  : std::string(to_string(item.phase)) + " on " + now.node_name(item.owner) +
                                        ": hactl package halt ") +
                 package_of(name) + " first";
-    const bool will_run = item.phase == package_phase::starting
-                              ? item.wish.halt_by.empty()
-                              : item.phase == package_phase::halting && item.wish.to_run();
-    if (will_run && !item.maintained && needs_down(from, *to, true).empty() && against_hiding(from, *to).empty())
-        text += ", or wait until it runs";
+    if (waiting_is_enough(item, from, *to)) text += ", or wait until it runs";
     auto differs = now.parts_may_change(item) ? without_added_storage(*to, from) : *to;
     for (const auto& keyword : worth_naming(keywords))
         found.push_back(told(place_of(from, differs, keyword), keyword, text));
@@ -311,6 +315,9 @@ std::string against_change(const state& now, const std::string& instance, const 
     auto first = item.maintained ? "hactl package maintenance off " + instance : "halt it";
     if (to == nullptr) return head + first + " before it is removed";
     auto keywords = held_keywords(now, item, from, *to);
+    if (!keywords.empty() && waiting_is_enough(item, from, *to))
+        return fmt::format("package {} is {}: wait until it runs, or halt it, before {} is changed", instance,
+                           to_string(item.phase), keywords.front());
     if (!keywords.empty()) return head + first + " before " + keywords.front() + " is changed";
     if (!item.active()) return {};
     // Volume groups are tagged with the name of the cluster that may activate them.

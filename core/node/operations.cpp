@@ -120,11 +120,12 @@ void operations::counted(std::uint64_t serial, const cluster::state& state, cons
                          effects& out) {
     for (auto& [id, item] : waiting_) {
         if (item.serial != serial || item.accepted) continue;
-        if (!outcome.accepted) {
+        if (!outcome.accepted && !outcome.refusal.ends_with(cluster::not_over)) {
             out.add(admin_done{id, admin_result::refused, outcome.refusal});
             waiting_.erase(id);
             return;
         }
+        if (!outcome.accepted) out.add(admin_progress{id, "this halt has begun already; waits for its end"});
         item.accepted = true;
         item.deadline = never;
         auto found = state.packages.find(subject(item.asked));

@@ -6,6 +6,7 @@
 #include "cluster/configuration.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
+#include "cluster/unfit_node.hpp"
 #include "node/admission.hpp"
 #include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
@@ -55,6 +56,14 @@ bool awaits_nodes(const view& now, const admin_call& item) {
 bool awaits_links(const view& now, const admin_call& item) {
     const auto* move = std::get_if<cluster::package_move>(&std::get<cluster::command_body>(item.body));
     return move != nullptr && move->node.empty() && !now.links.untried(now).empty();
+}
+
+// A move asks its nodes for a new look, and is refused at once if that finds something. So a lack that is still in the
+// log may have been repaired: the node reports that within seconds.
+bool awaits_end_of_lack(const view& now, const admin_call& item) {
+    const auto* move = std::get_if<cluster::package_move>(&std::get<cluster::command_body>(item.body));
+    const auto node = move == nullptr || now.state.alarms.empty() ? node_id{} : policy::new_node_of(now.state, *move);
+    return node && !cluster::reported_lack(now.state, move->package, node).empty();
 }
 
 // The daemon of a detached node may end at any time. The status names nodes that hear each other only through it, but
@@ -230,7 +239,8 @@ void requests::write_events(turn& now) {
 
 // A move just after a change would take a part along whose trial nobody has heard of yet.
 bool requests::is_too_early(const view& now, const admin_call& item) const {
-    return awaits_nodes(now, item) || awaits_links(now, item) || !against_ending_relay(now, item).empty() ||
+    return awaits_nodes(now, item) || awaits_links(now, item) || awaits_end_of_lack(now, item) ||
+           !against_ending_relay(now, item).empty() ||
            (now.at < trial_told_by_ && std::holds_alternative<cluster::package_move>(
                                            cluster::asked_of(std::get<cluster::command_body>(item.body))));
 }
@@ -252,6 +262,10 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
     if (awaits_links(now, item)) {
         now.out.add(admin_progress{item.id, "waits for a node that has not answered over each heartbeat link yet"});
         return held_.push_back({item, "", now.at, now.at + item.patience / 2});
+    }
+    if (awaits_end_of_lack(now, item)) {
+        now.out.add(admin_progress{item.id, "the new node has an alarm about this package; waits for its next look"});
+        return held_.push_back({item, "", now.at, now.at + std::min(report_time * 6 / 5, item.patience / 2)});
     }
     const bool awaits_trial = !awaits_nodes(now, item);
     if (awaits_trial) now.out.add(admin_progress{item.id, "waits a few seconds for the outcome of the last change"});

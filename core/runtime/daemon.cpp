@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "base/controls.hpp"
 #include "runtime/daemon.hpp"
 
 #include <sched.h>
@@ -69,7 +70,7 @@ void log_line(const std::string& severity, const std::string& text) {
     char stamp[40];
     auto size = std::strftime(stamp, sizeof stamp, "%Y-%m-%d %H:%M:%S", &parts);
     std::fprintf(stderr, "%.*s.%03d %s: %s\n", static_cast<int>(size), stamp, static_cast<int>(now / 1000 % 1000),
-                 severity.c_str(), text.c_str());
+                 severity.c_str(), without_controls(text).c_str());
 }
 
 result<std::string> read_file(const std::string& path) {

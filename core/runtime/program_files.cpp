@@ -283,7 +283,8 @@ program_seen look_at_program(const std::string& path) {
         auto found = std::find_if(here.begin(), here.end(),
                                   [&](const auto& item) { return item.address == *address && !is_of_package(item); });
         if (found == here.end()) return {program_seen::kind::missing, 0, false, {}};
-        return {program_seen::kind::good, 0, false, found->label.substr(0, found->label.find(':'))};
+        return {program_seen::kind::good, static_cast<std::int32_t>(found->prefix), false,
+                found->label.substr(0, found->label.find(':'))};
     }
     const std::string file = plugin::real_file(path);
     auto writer = guard::other_writer(file);

@@ -119,6 +119,16 @@ class Programs(MainstayCase):
         self.lab.wait_running("mail", "node1")
         self.assertNotIn("halt mail", self.lab.hactl("node1", "history").stdout)
 
+    def test_a_move_right_after_a_repair_waits_for_the_alarm_to_end(self):
+        self.lab.write("node1", "/etc/mainstay/packages/mail.conf", ONLY_SCRIPTS)
+        self.hactl("apply", code=0)
+        self.lab.hactl("node1", "package", "start", "mail", "node1")
+        os.remove(self.lab.path("node2", "/etc/mainstay/mail-run"))
+        self.assertEqual(self.lab.hactl("node1", "package", "move", "mail", "node2", check=False).returncode, 1)
+        self.lab.wait("the alarm", lambda: "missing on node2" in self.lab.hactl("node1", "status").stdout)
+        self.script("run")
+        self.lab.hactl("node1", "package", "move", "mail", "node2")
+
     def test_a_move_and_a_node_halt_look_at_the_halt_script_first(self):
         self.lab.write("node1", "/etc/mainstay/packages/mail.conf", ONLY_SCRIPTS)
         self.hactl("apply", code=0)

@@ -112,6 +112,8 @@ class Fencing(MachinesCase):
         self.form_as_the_readme_says(networks=2)
         self.until("node2", "hactl status", "any one of 2 nodes")
         said = self.on("node2", "hactl cluster get | sed s/eth1/eth9/ >typo; hactl cluster check typo")
+        said += self.on("node2", "hactl cluster get | sed s,/24,/25, >prefix; hactl cluster check prefix")
+        self.assertIn("node1 has 10.77.1.1/24 on eth1, and not 10.77.1.1/25", " ".join(said.split()))
         self.assertIn("on eth1, and not on eth9", " ".join(said.split()))
         self.machines.wait("simulate counts the BMC's real time, not its timeout", lambda: 2e6 < json.loads(
             self.on("node2", "hactl simulate --fail-node node1 --json"))["packages"][0]["outage"]["known_us"] < 20e6)

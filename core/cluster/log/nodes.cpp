@@ -86,8 +86,6 @@ halt_failures failed_halts(const waiting& now, node_id node) {
     return found;
 }
 
-constexpr const char* not_over = " has begun already, but is not over: hactl status shows the active packages";
-
 // Node 0 stands for all nodes.
 bool runs_nothing(const state& current, node_id id) {
     return std::none_of(current.packages.begin(), current.packages.end(),

@@ -92,12 +92,19 @@ void judge_interface(const cluster_config& cluster, const named_program& item, c
     const auto* seen = seen_on(looks, node, item);
     if (configured == nullptr || seen == nullptr || seen->digest.empty()) return;
     auto is_it = [&item](const std::string& written) { return written.substr(0, written.find('/')) == item.path; };
-    for (const auto& interface : configured->interfaces)
-        if (interface.name.substr(0, interface.name.find(':')) != seen->digest &&
-            std::any_of(interface.heartbeat_ip.begin(), interface.heartbeat_ip.end(), is_it))
+    for (const auto& interface : configured->interfaces) {
+        const auto written = std::find_if(interface.heartbeat_ip.begin(), interface.heartbeat_ip.end(), is_it);
+        if (written == interface.heartbeat_ip.end()) continue;
+        if (interface.name.substr(0, interface.name.find(':')) != seen->digest)
             checking::add_warning(found, item.where, "network_interface",
                                   node + " has " + item.path + " on " + seen->digest + ", and not on " +
                                       interface.name + ". The status would name the wrong cable");
+        if (const auto real = item.path + '/' + std::to_string(seen->error);
+            seen->error != 0 && *written != item.path && *written != real)
+            checking::add_warning(found, item.where, "heartbeat_ip",
+                                  node + " has " + real + " on " + seen->digest + ", and not " + *written +
+                                      ". The cluster takes its subnets from this line, so write the real prefix");
+    }
 }
 
 void judge_place(const named_program& item, const program_looks& looks, problems& found) {

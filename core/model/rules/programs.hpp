@@ -32,6 +32,7 @@ struct program_seen {
     bool script = false;     // for good: the file begins with #!
     bytes digest;            // for good: SHA-256 of the contents; empty = too large to be compared
     bool at_boot = false;    // an init script or a unit that the machine starts by itself
+    // For an address, `digest` is its interface and `error` its prefix length. A former build says 0.
     // For a block device, `digest` is its number. For a file that is not executable, it is its device and inode.
     // For a unit, `digest` has its real name and those of the units that start with it, with a blank after each.
     // For a unit, `script` says that it is active.

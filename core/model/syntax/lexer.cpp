@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 
 namespace mainstay {
@@ -50,23 +51,6 @@ std::string_view without_comment(std::string_view line) {
         state.take(line[i]);
     }
     return line;
-}
-
-// Length of the UTF-8 sequence at the front, 0 when there is none. Overlong forms and surrogates
-// are refused: two spellings of one name would be two names.
-std::size_t utf8_length(std::string_view text) {
-    auto octet = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-    unsigned first = octet(0);
-    if (first < 0x80) return 1;
-    std::size_t length = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-    if (first < 0xc2 || first > 0xf4 || text.size() < length) return 0;
-    for (std::size_t i = 1; i < length; ++i) {
-        if ((octet(i) & 0xc0U) != 0x80) return 0;
-    }
-    unsigned second = octet(1);
-    if ((first == 0xe0 && second < 0xa0) || (first == 0xed && second > 0x9f)) return 0;
-    if ((first == 0xf0 && second < 0x90) || (first == 0xf4 && second > 0x8f)) return 0;
-    return length;
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/syntax/parse.hpp"
@@ -106,4 +107,8 @@ TEST_CASE("no bytes crash the parser") {
 TEST_CASE("a printed value is one line") {
     CHECK(mainstay::quoted_whole("a\nb c") == "\"a b c\"");
     CHECK(mainstay::quoted_word("a\nb") == "\"a b\"");
+}
+
+TEST_CASE("a foreign text becomes UTF-8 without control characters") {
+    CHECK(mainstay::without_controls("caf\xe9 \xc3\xa9\x1b\xe2\x82") == "caf? \xc3\xa9 ??");
 }
