@@ -7,6 +7,7 @@ mainstay_library(sim
   checks.cpp
   configuration.cpp
   drill.cpp
+  drill_first_week.cpp
   faults.cpp
   links.cpp
   minimise.cpp

@@ -260,6 +260,7 @@ void world::act(machine& where, node::kill_process item) {
     auto request = item.request;
     if (auto slow = slow_ends_.find(found->second.package); slow != slow_ends_.end()) {
         bool killed = item.grace < slow->second;
+        if (killed) count("mark_killed_early");
         if (killed) say(where, "kills " + slow->first + " " + found->second.label + " before it has written out all");
         return after(std::min(item.grace, slow->second), [this, &where, life, request, killed] {
             if (where.life == life) process_ends(where, request, killed ? -9 : 0, false);

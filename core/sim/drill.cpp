@@ -14,14 +14,6 @@ namespace mainstay::sim {
 
 namespace {
 
-// Longer than the wait in a tie, and than the time in which a node misses a device.
-constexpr int after_a_loss = 32;
-
-std::uint64_t power_losses(const world& where) {
-    const auto found = where.happened().find("power_off");
-    return found == where.happened().end() ? 0 : found->second;
-}
-
 std::string or_nowhere(const std::string& node) { return node.empty() ? "nowhere" : "on " + node; }
 
 std::ptrdiff_t halts_in(const policy::forecast& seen) {
@@ -106,7 +98,6 @@ void drill::repair_node(const std::string& name) {
 
 // A fence that fails is tried for ever.
 void drill::come_to_rest(int quiet_seconds) {
-    constexpr int seconds_max = 120;
     auto is_in_a_tie = [this](const std::string& name) {
         return world_.daemon(name) != nullptr && !world_.daemon(name)->tie_attempts().empty();
     };
@@ -114,7 +105,7 @@ void drill::come_to_rest(int quiet_seconds) {
     auto enough = [&] {
         return quiet_seconds * (std::any_of(world_.names().begin(), world_.names().end(), is_in_a_tie) ? 2 : 1);
     };
-    for (int quiet = 0, all = 0; quiet < enough() && all < seconds_max && world_.violation().empty(); ++all) {
+    for (int quiet = 0, all = 0; quiet < enough() && all < rest_seconds_max && world_.violation().empty(); ++all) {
         const auto before = world_.committed();
         world_.run_until(world_.now() + duration{1'000'000});
         quiet = world_.committed() == before ? quiet + 1 : 0;
@@ -127,11 +118,11 @@ void drill::give_command(const node::node& witness) {
     const auto seen = is_so ? foresee(witness, policy::nothing_new{}) : foresee(witness, policy::asked{"admin", asked});
     if (!seen) return;
     const auto before = running(witness.state());
-    const auto losses = power_losses(world_);
+    const auto losses = times_of("power_off");
     world_.count("mark_plan_tried");
     world_.admin(std::string(witness.name()), asked);
     come_to_rest();
-    if (power_losses(world_) != losses) world_.violated("harmless command: a machine has lost its power");
+    if (times_of("power_off") != losses) world_.violated("harmless command: a machine has lost its power");
     if (std::holds_alternative<cluster::package_move>(asked)) expect_running(before, "harmless move");
     expect_as_foreseen(*seen);
 }
@@ -150,7 +141,7 @@ bool drill::is_promised(const node::node& witness, const std::string& victim) co
 void drill::try_promise(const std::string& victim, places packages) {
     world_.count("mark_promise_tried");
     world_.machine_breaks(victim, true);
-    const auto losses = power_losses(world_);
+    const auto losses = times_of("power_off");
     // A voter that is still booting is silent, and may be fenced in a tie.
     const auto voters = world_.committed_voters().voters;
     const bool one_boots = std::any_of(world_.names().begin(), world_.names().end(), [&](const auto& name) {
@@ -159,7 +150,7 @@ void drill::try_promise(const std::string& victim, places packages) {
     });
     come_to_rest(after_a_loss);
     if (draw_witness() == nullptr) world_.violated("promise of a quorum: nobody leads");
-    if (power_losses(world_) != losses && !one_boots)
+    if (times_of("power_off") != losses && !one_boots)
         world_.violated("promise of peace: another machine has lost its power");
     std::erase_if(packages, [&victim](const auto& item) { return item.first.ends_with('@' + victim); });
     expect_running(packages, "promise of a failover");
@@ -218,20 +209,21 @@ void drill::lose_node_in_haste(const node::node& witness) {
     try_promise(victim, std::move(staying));
 }
 
+void drill::isolate(const std::string& name, bool apart) {
+    for (const auto& other : world_.names()) {
+        world_.cut(name, other, apart);
+        world_.cut(other, name, apart);
+    }
+}
+
 void drill::cut_node_off(const node::node& witness) {
     const auto name = random_.pick(world_.names());
     const auto seen = foresee(witness, policy::link_fails{witness.state().find_node(name), ""});
     if (!seen) return;
-    auto cut = [&](bool apart) {
-        for (const auto& other : world_.names()) {
-            world_.cut(name, other, apart);
-            world_.cut(other, name, apart);
-        }
-    };
-    cut(true);
+    isolate(name, true);
     come_to_rest(after_a_loss);
     expect_as_foreseen(*seen);
-    cut(false);
+    isolate(name, false);
     come_to_rest(after_a_loss);
 }
 
@@ -278,11 +270,11 @@ void drill::stop_service(const node::node& witness) {
     if (!witness.state().detached.empty()) return;
     auto packages = is_promised(witness, name) ? running(witness.state()) : places();
     std::erase_if(packages, [&name](const auto& item) { return item.first.ends_with('@' + name); });
-    const auto losses = power_losses(world_);
+    const auto losses = times_of("power_off");
     tell("systemctl stop on " + name);
     world_.leave(name);
     come_to_rest(after_a_loss);
-    if (power_losses(world_) != losses) world_.violated("peaceful stop: a machine has lost its power");
+    if (times_of("power_off") != losses) world_.violated("peaceful stop: a machine has lost its power");
     expect_running(packages, "harmless stop");
 }
 
@@ -330,6 +322,11 @@ cluster::command_body drill::draw_command(const cluster::state& state) {
         cluster::package_pin{package, "", "", {}}, cluster::node_admin{node, false}, cluster::node_admin{node, true},
         cluster::node_detach{node, "drill"}, cluster::node_attach{}, cluster::cluster_admin{random_.chance(0.8)},
         cluster::package_maintenance{package, "", random_.chance(0.5), "drill", {}}});
+}
+
+std::uint64_t drill::times_of(std::string_view what) const {
+    const auto found = world_.happened().find(what);
+    return found == world_.happened().end() ? 0 : found->second;
 }
 
 std::string drill::place_of(const std::string& package) const {

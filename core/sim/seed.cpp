@@ -138,11 +138,17 @@ private:
     void run_drill() {
         drill exercise(*world_);
         exercise.come_to_rest();
-        while (result_.faults < drill::steps && world_->violation().empty()) {
+        while (result_.faults < (plan_.is_first_week() ? drill::steps / 2 : drill::steps) &&
+               world_->violation().empty()) {
             if (plan_.without.contains(++result_.faults)) continue;
             if (world_->trace) world_->trace("-- step " + std::to_string(result_.faults));
             const dice own(plan_.seed * 1'000'003ULL + result_.faults);
-            has_firewalls() && result_.faults % 2 == 0 ? exercise.close_firewall(own) : exercise.step(own);
+            if (plan_.is_first_week() && result_.faults % 4 != 0)
+                exercise.first_week(own);
+            else if (has_firewalls() && result_.faults % 2 == 0)
+                exercise.close_firewall(own);
+            else
+                exercise.step(own);
         }
     }
 
@@ -531,7 +537,9 @@ std::string ranges(const std::set<std::uint64_t>& numbers) {
 
 }  // namespace
 
-bool run_plan::is_drill() const { return drills || (seed > seeds_of_mutations && seed % 19 == 5); }
+bool run_plan::is_first_week() const { return first_week || (seed > seeds_of_mutations && seed % 47 == 2); }
+
+bool run_plan::is_drill() const { return drills || is_first_week() || (seed > seeds_of_mutations && seed % 19 == 5); }
 
 std::string run_plan::options() const {
     auto text = std::to_string(seed);
@@ -541,7 +549,7 @@ std::string run_plan::options() const {
     for (const auto& kind : calm) kinds += (kinds.empty() ? "" : ",") + kind;
     if (!kinds.empty()) text += " --calm " + kinds;
     if (storm != run_plan{}.storm) text += " --storm " + std::to_string(storm.count() / 1000) + "ms";
-    if (drills) text += " --drills";
+    if (drills || first_week) text += first_week ? " --first-week" : " --drills";
     if (membership) text += " --members";
     return text;
 }
@@ -698,6 +706,9 @@ const std::set<std::string>& expected_counts() {
                                              "mark_too_old",
                                              "mark_plan_tried",
                                              "mark_promise_tried",
+                                             "mark_renumbered",
+                                             "mark_absent_node_named",
+                                             "mark_guest_woken",
                                              "mark_tie_left_alone"};
     return names;
 }

@@ -54,8 +54,10 @@ struct run_plan {
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit
     bool membership = false;          // machines are taken out and come back in this seed as well
     bool drills = false;              // this seed is a drill as well: see drill.hpp
+    bool first_week = false;          // it is a drill with the steps of the first week
 
     [[nodiscard]] bool is_drill() const;
+    [[nodiscard]] bool is_first_week() const;
     // The options of `./dev sim --replay` that run it.
     [[nodiscard]] std::string options() const;
 };

@@ -33,11 +33,12 @@ struct options {
 };
 
 int usage() {
-    fmt::print(stderr,
-               "usage: mainstay-sim [--seeds N] [--from S] [--fresh M] [--hours H] [--members | --drills] [--json] "
-               "[--verbose]\n"
-               "       mainstay-sim --replay SEED [--nodes N] [--without 1,2,5-9] [--calm KIND,KIND] [--storm N ms] "
-               "[--members | --drills]\n");
+    fmt::print(
+        stderr,
+        "usage: mainstay-sim [--seeds N] [--from S] [--fresh M] [--hours H] [--members | --drills | --first-week] "
+        "[--json] [--verbose]\n"
+        "       mainstay-sim --replay SEED [--nodes N] [--without 1,2,5-9] [--calm KIND,KIND] [--storm N ms] "
+        "[--members | --drills | --first-week]\n");
     return 2;
 }
 
@@ -91,8 +92,9 @@ bool take_number(const std::string& word, const std::string& value, options& out
 bool parse(int argc, char** argv, options& out) {
     for (int i = 1; i < argc; ++i) {
         std::string word = argv[i];
-        if (word == "--members" || word == "--drills") {
-            (word == "--drills" ? out.replay.drills : out.replay.membership) = true;
+        if (word == "--members" || word == "--drills" || word == "--first-week") {
+            (word == "--members" ? out.replay.membership : out.replay.drills) = true;
+            out.replay.first_week = word == "--first-week";
             continue;
         }
         if (word == "--json" || word == "--verbose") {
@@ -127,6 +129,7 @@ public:
         plan.seed = seed;
         plan.membership = chosen_.replay.membership;
         plan.drills = chosen_.replay.drills || kept_drills_.contains(seed);
+        plan.first_week = chosen_.replay.first_week;
         return plan;
     }
 

@@ -73,7 +73,8 @@ std::map<std::string, std::string> read_found_by() {
 
 struct search {
     std::uint64_t seeds = 400;
-    bool first = false;  // the first finding will do, although a later one may say more
+    bool first = false;       // the first finding will do, although a later one may say more
+    bool only_seeds = false;  // shows what the random world finds without a story that somebody wrote for it
     std::map<std::string, std::string> found_by;
 };
 
@@ -90,7 +91,7 @@ finding by_stories(const search& how) {
 }
 
 // The first seed of 1..limit that shows the breakage, on all cores.
-finding by_seeds(mutation what, std::uint64_t limit) {
+finding by_seeds(mutation what, std::uint64_t limit, bool first_week = false) {
     finding found;
     std::mutex mutex;
     std::uint64_t first = limit + 1;
@@ -99,11 +100,11 @@ finding by_seeds(mutation what, std::uint64_t limit) {
     auto work = [&] {
         mutate(what);
         for (auto seed = next++; seed <= limit && !done; seed = next++) {
-            auto result = sim::run({seed, 0, {}, {}});
+            auto result = sim::run({.seed = seed, .first_week = first_week});
             std::lock_guard lock(mutex);
             if (result.violation.empty() || first < seed) continue;
             first = seed;
-            found = {true, "seed " + std::to_string(seed), result.violation};
+            found = {true, "seed " + std::to_string(seed) + (first_week ? " --first-week" : ""), result.violation};
             done = true;
         }
     };
@@ -132,8 +133,14 @@ finding by_log_tests(mutation what) {
 }
 
 finding hunt(mutation what, const search& how) {
+    constexpr std::uint64_t weeks = 80;
     mutate(what);
+    if (how.only_seeds) {
+        const auto found = by_seeds(what, weeks, true);
+        return found.found ? found : by_seeds(what, how.seeds);
+    }
     if (auto known = how.found_by.find(to_string(what)); known != how.found_by.end()) {
+        if (known->second == "first-week") return by_seeds(what, weeks, true);
         auto again =
             known->second == "log" ? by_log_tests(what) : tell(MAINSTAY_SCENARIOS "/" + known->second + ".txt");
         if (again.found) return again;
@@ -187,7 +194,7 @@ int replay_broken(const std::string& name, std::uint64_t seed) {
 
 }  // namespace
 
-// mainstay-sim-mutations [--first] [--seeds N] [NAME...]   or   --replay NAME SEED
+// mainstay-sim-mutations [--first | --only-seeds] [--seeds N] [NAME...]   or   --replay NAME SEED
 int main(int argc, char** argv) {
     search how;
     std::vector<std::string> wanted;
@@ -197,6 +204,8 @@ int main(int argc, char** argv) {
             return replay_broken(argv[i + 1], std::strtoull(argv[i + 2], nullptr, 10));
         if (word == "--seeds" && i + 1 < argc) {
             how.seeds = std::strtoull(argv[++i], nullptr, 10);
+        } else if (word == "--only-seeds") {
+            how.only_seeds = true;
         } else if (word == "--first") {
             how.first = true;
             how.found_by = read_found_by();
@@ -205,7 +214,7 @@ int main(int argc, char** argv) {
         }
     }
     // What a breakage is measured by: without one nothing may be found.
-    auto sound = by_stories(how);
+    auto sound = how.only_seeds ? finding() : by_stories(how);
     if (sound.found) {
         fmt::print("without any breakage {}: {}\nmutations: 0 passed, 1 failed\n", sound.where, sound.what);
         return 1;
