@@ -327,8 +327,8 @@ std::string against_change(const state& now, const std::string& instance, const 
     if (auto wrong = against_moving_parts(from, *to, after); !wrong.empty()) return head + wrong;
     auto list = after.node_list(*to);
     if (std::find(list.begin(), list.end(), item.owner) == list.end())
-        return head + (from.everywhere() ? "halt" : "move") + " it before node " + now.node_name(item.owner) +
-               " leaves its node list";
+        return head + (from.everywhere() || item.phase == package_phase::halt_failed ? "halt" : "move") +
+               " it before node " + now.node_name(item.owner) + " leaves its node list";
     if (auto wrong = against_restarts(instance, item, from, *to); !wrong.empty()) return head + wrong;
     auto wrong = after.against_staying(instance, now);
     return wrong.empty() ? wrong : head + "the change would fail it: " + wrong;

@@ -42,6 +42,9 @@ std::string against_dependency(const state& now, const std::string& instance, co
         }
         if (!item.up && found->second.active() && there)
             return item.package + " excludes it and is active on " + now.node_name(found->second.owner);
+        if (moves && own.active() && item.location == place::same_node && !other->everywhere() &&
+            found->second.active() && found->second.owner == own.owner)
+            why = ", and it is not (to move both, move " + item.package + ')';
         met = met || (found->second.phase == package_phase::running && there);
     }
     if (!item.up || met || (moves && comes_along(package, *other))) return {};

@@ -50,11 +50,12 @@ std::string packages(const json& forecast, const console& to) {
         auto before = text_of(item, "before", "-");
         auto after = text_of(item, "after", "-");
         bool interrupted = is_set(item, "interrupted");
-        auto outage = interrupted                     ? text_of(member(item, "outage"), "text", "for good")
+        auto outage = is_set(item, "halt_failed")     ? "halt failed"
+                      : interrupted                   ? text_of(member(item, "outage"), "text", "for good")
                       : is_set(item, "starting")      ? "still starts"
                       : after == "-" && before != "-" ? "for good"
                                                       : "none";
-        bool lost = interrupted && member(item, "outage").is_null();
+        bool lost = is_set(item, "halt_failed") || (interrupted && member(item, "outage").is_null());
         out.add({{{text_of(item, "name", "-")}},
                  {{before}},
                  {{after, lost              ? tone::bad

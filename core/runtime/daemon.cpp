@@ -591,7 +591,11 @@ private:
             if (error) return;
             std::string waits;
             for (const auto& name : node_->active_packages()) waits += (waits.empty() ? ": " : ", ") + name;
-            log_line("info", "asked to end" + (waits.empty() ? waits : "; packages here" + waits));
+            const auto& state = node_->state();
+            const auto* head = state.is_detached(node_->self())
+                                   ? "; this node is detached, so these run on unwatched until systemctl start mainstay"
+                                   : "; packages here";
+            log_line("info", "asked to end" + (waits.empty() ? waits : head + waits));
             wait_for_signal();
             feed(node::leave{});
         });

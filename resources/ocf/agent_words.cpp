@@ -44,7 +44,7 @@ std::string read_values(std::string_view text, agent_values& values) {
     return {};
 }
 
-std::string against_values(const agent_values& values, std::string_view description) {
+std::string against_values(const agent_values& values, const agent_values& secrets, std::string_view description) {
     constexpr std::string_view opening = "<parameter";
     auto unknown = values;
     std::string known;
@@ -60,7 +60,10 @@ std::string against_values(const agent_values& values, std::string_view descript
     std::erase_if(unknown,
                   [](const auto& item) { return item.first.starts_with("CRM_") || item.first.starts_with("trace_"); });
     if (!unknown.empty())
-        return "has no parameter " + unknown.begin()->first + (known.empty() ? "" : "; it has " + known);
+        return (secrets.contains(unknown.begin()->first)
+                    ? "does not know a name in secret_parameters (a value with a blank needs single quotes)"
+                    : "has no parameter " + unknown.begin()->first) +
+               (known.empty() ? "" : "; it has " + known);
     return missing.empty() ? "" : "needs the parameter " + missing;
 }
 

@@ -14,7 +14,9 @@ using agent_values = std::map<std::string, std::string>;
 [[nodiscard]] std::string read_values(std::string_view text, agent_values& values);
 
 // Returns a name that the agent does not know, or a required one that is missing, in a sentence. Else empty.
-[[nodiscard]] std::string against_values(const agent_values& values, std::string_view description);
+// A name among `secrets` is not told, because it may be the second word of a password.
+[[nodiscard]] std::string against_values(const agent_values& values, const agent_values& secrets,
+                                         std::string_view description);
 
 // Returns the reason that the agent has given for its exit code, or empty.
 [[nodiscard]] std::string exit_reason(std::string_view output);

@@ -44,7 +44,9 @@ public:
         sdk::param{.name = "agent", .required = true, .help = "the agent, such as ocf:heartbeat:nginx, or its path"},
         sdk::param{.name = "parameters",
                    .help = "the agent's own parameters, as words NAME=VALUE; single quotes keep blanks in a value"},
-        sdk::param{.name = "secret_parameters", .secret = true, .help = "more of those, which are never shown"},
+        sdk::param{.name = "secret_parameters",
+                   .secret = true,
+                   .help = "more of those, which reports and lists of changes leave out"},
         sdk::param{.name = "start_timeout",
                    .type = sdk::type::duration,
                    .fallback = "0s",
@@ -81,7 +83,9 @@ public:
     sdk::answer prepare() {
         const auto end = run("meta-data", params_.duration("status_timeout"));
         if (!end.exited_with(success)) return {sdk::outcome::unknown, words("meta-data", end)};
-        const auto wrong = ocf::against_values(values_, end.output);
+        ocf::agent_values secrets;
+        (void)ocf::read_values(params_.text("secret_parameters"), secrets);  // the constructor has checked them
+        const auto wrong = ocf::against_values(values_, secrets, end.output);
         return wrong.empty() ? sdk::answer{sdk::outcome::ok, {}}
                              : sdk::answer{sdk::outcome::failed, agent_.string() + ' ' + wrong};
     }

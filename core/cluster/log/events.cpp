@@ -314,7 +314,7 @@ void describe(story& told, const cluster_event& body) {
                         "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));
     if (body.event == "key_change_begun") {
         told.out.details = body.details;
-        return told.say(body.event, body.severity, "the key " + detail_of(body, "key") + " is to be replaced");
+        return told.say(body.event, body.severity, "a new key was asked for, to replace " + detail_of(body, "key"));
     }
     if (body.event == "key_changed") {
         auto without = detail_of(body, "without");

@@ -90,6 +90,8 @@ void describe_boot(story& told, const consensus::boot_entry& life);
 void describe_voters(story& told, const consensus::voter_set& set);
 
 // ---- wishes.cpp
+// Why a command is refused for a package whose halt has failed, and what helps.
+[[nodiscard]] std::string after_failed_halt(const state& current, const std::string& name, const package_state& item);
 // An administrator has dealt with the package, so its earlier failures do not count any more.
 void forgive(state& current, const std::string& name, package_state& item);
 // Nothing is left of a start or a move that was asked for.

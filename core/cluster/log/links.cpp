@@ -80,7 +80,7 @@ void describe(story& told, const links_reached& body) {
 
 // ---- links_back ---------------------------------------------------------------------------------
 
-// This changes only how nodes reach each other, so no running package can stand against it.
+// Nothing may stand against this, because the nodes may not reach each other without it.
 void apply(fold& at, const links_back& body) {
     if (!at.state.former_links || at.state.former_links->since != body.since)
         return at.refuse("that change of the heartbeat links is over already");

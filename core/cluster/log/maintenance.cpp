@@ -82,6 +82,7 @@ void apply(fold& at, const package_maintenance& body) {
     }
     if (item->maintained) return at.refuse("package " + name + " is in maintenance already");
     if (auto wrong = against_reason(body.reason); !wrong.empty()) return at.refuse(wrong);
+    if (item->phase == package_phase::halt_failed) return at.refuse(after_failed_halt(at.state, name, *item));
     if (item->active() && item->phase != package_phase::running)
         return at.refuse("package " + name + " is " + to_string(item->phase));
     if (item->failing) return at.refuse("package " + name + " has failed and is about to halt");

@@ -192,7 +192,9 @@ std::string active_on(const state& current, const std::string& name, const packa
     if (current.is_detached(item.owner))
         return "package " + name + " was " + text + ", which is detached and does not watch it";
     if (owner == current.nodes.end() || owner->second.status == node_status::up)
-        return "package " + name + " is " + text + lack_in_maintenance(current, name);
+        return item.phase == package_phase::halt_failed
+                   ? after_failed_halt(current, name, item)
+                   : "package " + name + " is " + text + lack_in_maintenance(current, name);
     return "package " + name + " was " + text + ", which is not heard now: hactl explain " + package_of(name);
 }
 
@@ -208,6 +210,11 @@ std::string runs_already(const state& current, const std::string& package, const
 }
 
 }  // namespace
+
+std::string after_failed_halt(const state& current, const std::string& name, const package_state& item) {
+    return "package " + name + " failed to halt on " + current.node_name(item.owner) +
+           ": clean up there, then hactl package halt " + package_of(name);
+}
 
 void forgive(state& current, const std::string& name, package_state& item) {
     item.failed = false;
@@ -450,9 +457,7 @@ void apply(fold& at, const package_move& body) {
     auto* item = &at.state.packages[body.package];
     if (!item->active()) return at.refuse("package " + body.package + " is down: hactl package start " + body.package);
     if (item->phase == package_phase::halting) return at.refuse("package " + body.package + " is halting");
-    if (item->phase == package_phase::halt_failed)
-        return at.refuse("package " + body.package + " failed to halt on " + at.state.node_name(item->owner) +
-                         ": clean up there, then hactl package halt " + body.package);
+    if (item->phase == package_phase::halt_failed) return at.refuse(after_failed_halt(at.state, body.package, *item));
     if (item->maintained)
         return at.refuse("package " + body.package + " is in maintenance: hactl package maintenance off " +
                          body.package);

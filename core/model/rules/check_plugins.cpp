@@ -1,6 +1,7 @@
 // Parameters of plugin instances against what the plugins say they take.
 #include <algorithm>
 #include <array>
+#include <map>
 
 #include "base/limits.hpp"
 #include "model/address.hpp"
@@ -204,6 +205,21 @@ void check_time_of_device(const stonith_device& device, problems& found) {
     for (const auto& [node, params] : device.node_params) check(params, "stonith_node_param");
 }
 
+// An OCF agent knows its resource as PACKAGE__RESOURCE, and names its files after that.
+void check_names_for_agents(const configuration& config, problems& found) {
+    std::map<std::string, const package_config*> owners;
+    for (const auto& package : config.packages)
+        for (const auto& resource : package.resources) {
+            if (resource.plugin != "ocf") continue;
+            const auto& [name, owner] = *owners.emplace(package.name + "__" + resource.name, &package).first;
+            if (owner->name != package.name)
+                add_error(found, resource.where, "resource_name",
+                          "its agent would know this resource as " + name + ", like one of package " + owner->name +
+                              ", so the halt of one could end the other",
+                          "another name");
+        }
+}
+
 }  // namespace
 
 void check_plugins(const configuration& config, std::span<const plugin_schema> schemas, problems& found) {
@@ -224,6 +240,7 @@ void check_plugins(const configuration& config, std::span<const plugin_schema> s
     for (const auto& package : config.packages) {
         for (const auto& resource : package.resources) check(resource, "resource", plugin_kind::resource);
     }
+    check_names_for_agents(config, found);
 }
 
 }  // namespace checking

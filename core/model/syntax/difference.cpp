@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <sstream>
 
+#include "model/secrets.hpp"
 #include "model/syntax/print.hpp"
 
 namespace mainstay {
@@ -80,9 +82,22 @@ std::string without_name(const std::string& header) {
     return keyword.substr(0, keyword.size() - suffix.size()) + header.substr(blank);
 }
 
+// The value of a line, or only its names if it sets a secret parameter. Such lists end in the logs of other tools.
+std::string shown_value(const line& item, const std::set<std::string>& secrets) {
+    if (!item.keyword.ends_with("_param")) return item.value;
+    std::istringstream words(item.value);
+    std::string node;
+    std::string name;
+    if (item.keyword.ends_with("_node_param")) words >> node;
+    words >> name;
+    if (!secrets.contains(name)) return item.value;
+    return (node.empty() ? "" : node + ' ') + name + ' ' + std::string(hidden_value);
+}
+
 class comparison {
 public:
-    comparison(std::string subject, std::vector<std::string>& out) : subject_(std::move(subject)), out_(out) {}
+    comparison(std::string subject, const std::set<std::string>& secrets, std::vector<std::string>& out)
+        : subject_(std::move(subject)), secrets_(secrets), out_(out) {}
 
     void run(const std::string& before, const std::string& after) {
         if (before == after) return;
@@ -98,7 +113,7 @@ public:
             if (pair == added.end()) {
                 say(item, " removed");
             } else {
-                say(item, " -> " + pair->value);
+                say(item, " -> " + shown_value(*pair, secrets_));
                 added.erase(pair);
             }
         }
@@ -122,19 +137,22 @@ private:
             begin = end + 1;
         }
         bool own = subject_ == "cluster" && (!text.empty() || is_header(item));
-        auto told = is_header(item) ? without_name(item.whole()) + (own && text.empty() ? ":" : "") : item.whole();
+        auto told = is_header(item) ? without_name(item.whole()) + (own && text.empty() ? ":" : "")
+                                    : item.keyword + ' ' + shown_value(item, secrets_);
         out_.push_back((own ? "" : subject_ + ": ") + text + told + what);
     }
 
     std::string subject_;
+    const std::set<std::string>& secrets_;
     std::vector<std::string>& out_;
 };
 
 }  // namespace
 
-std::vector<std::string> difference(const configuration& before, const configuration& after) {
+std::vector<std::string> difference(const configuration& before, const configuration& after,
+                                    const std::set<std::string>& secrets) {
     std::vector<std::string> out;
-    comparison("cluster", out).run(print_cluster(before.cluster), print_cluster(after.cluster));
+    comparison("cluster", secrets, out).run(print_cluster(before.cluster), print_cluster(after.cluster));
     std::vector<std::string> kept_before;
     std::vector<std::string> kept_after;
     for (const auto& item : after.packages) {
@@ -144,7 +162,7 @@ std::vector<std::string> difference(const configuration& before, const configura
             continue;
         }
         kept_after.push_back(item.name);
-        comparison("package " + item.name, out).run(print_package(*known), print_package(item));
+        comparison("package " + item.name, secrets, out).run(print_package(*known), print_package(item));
     }
     for (const auto& item : before.packages) {
         if (find_package(after, item.name) == nullptr) {

@@ -23,7 +23,7 @@ std::set<ip_address> heartbeat_addresses_in(const cluster_config& cluster) {
     return all;
 }
 
-// The configuration has to be valid with the former links too.
+// A change of links may be taken back. The rest of the configuration stays then.
 void refuse_without_way_back(const cluster_config& former, configuration wanted, problems& found) {
     const auto where = wanted.cluster.where;
     for (const auto& node : former.nodes)
@@ -37,6 +37,13 @@ void refuse_without_way_back(const cluster_config& former, configuration wanted,
                             "with the former heartbeat links this configuration would be too large, so their change "
                             "could not be taken back",
                             "two steps: change the links, then add the rest");
+    // This is no error, because the addresses of packages may have to change together with their subnet.
+    for (const auto& wrong : found.empty() ? check_configuration(wanted) : problems())
+        if (wrong.severity == problem::level::error)
+            return checking::add_warning(found, wrong.where, wrong.keyword,
+                                         "if the new heartbeat links fail, all interface lines are taken back. The "
+                                         "next change must then mend this: " +
+                                             wrong.message);
 }
 
 }  // namespace

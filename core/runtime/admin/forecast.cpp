@@ -247,6 +247,8 @@ std::string forecast_json(const cluster::state& before, const policy::forecast& 
         if (item.outage) one["outage"] = span_json(*item.outage);
         if (item.after && seen.after.packages.at(item.name).phase == cluster::package_phase::starting)
             one["starting"] = true;
+        if (item.after && seen.after.packages.at(item.name).phase == cluster::package_phase::halt_failed)
+            one["halt_failed"] = true;
         out["packages"].push_back(std::move(one));
     }
     out["stopped"] = seen.stopped.empty() ? json(nullptr) : json(seen.stopped);

@@ -45,6 +45,7 @@ struct candidate {
     checked_files checked;
     std::shared_ptr<const cluster::state> asked_in;  // when the questions to the nodes were chosen
     program_looks looks;
+    std::set<std::string> secrets;  // the parameters that a plugin calls secret
 };
 using shared_candidate = std::shared_ptr<candidate>;
 
@@ -144,6 +145,16 @@ problems failing_devices(const cluster::state& now, const configuration& wanted)
         for (const auto* alarm : alarms_about(now, device))
             checking::add_warning(found, device.where, "stonith_name", "an alarm stands: " + alarm->text);
     }
+    for (const auto& arbitrator : wanted.cluster.arbitrators) {
+        auto is_same = [&arbitrator](const auto& one) { return same_values(one, arbitrator); };
+        if (std::none_of(now.config.cluster.arbitrators.begin(), now.config.cluster.arbitrators.end(), is_same))
+            continue;
+        for (const auto& [id, node] : now.nodes)
+            if (const auto alarm = now.alarms.find(cluster::arbitrator_alarm(arbitrator.name, node.name));
+                alarm != now.alarms.end() && node.status == cluster::node_status::up)
+                checking::add_warning(found, arbitrator.where, "arbitrator_name",
+                                      "an alarm stands: " + alarm->second.text);
+    }
     return found;
 }
 
@@ -241,8 +252,9 @@ void compare_with_present(const shared_candidate& c) {
     if (c->checked.ok()) add_problems(c->checked, c->files, against_change_beside_links(*now, c->checked.config));
     if (c->checked.ok())
         add_problems(c->checked, c->files, against_shorter_timeout(*now, c->checked.config.cluster, c->looks));
-    auto work = [now, then = c->asked_in, looks = c->looks, wanted = c->checked.config, good = c->checked.ok(),
-                 meant = r.names_in("remove"), standing = standing_of(r.core(), r.backend().links(), boot_now()),
+    auto work = [now, then = c->asked_in, looks = c->looks, secrets = c->secrets, wanted = c->checked.config,
+                 good = c->checked.ok(), meant = r.names_in("remove"),
+                 standing = standing_of(r.core(), r.backend().links(), boot_now()),
                  from = outset_of(r.core(), r.backend().links(), boot_now(), wall_now()),
                  asked = policy::asked{r.actor(), cluster::configure{c->checked.canonical, {}}}] {
         comparison out;
@@ -250,7 +262,7 @@ void compare_with_present(const shared_candidate& c) {
         out.wrong_now = cluster::against_now(*now, wanted);
         out.unseen = against_unseen_owner(*then, *now, wanted, looks);
         out.gone = cluster::left_out(*now, wanted, meant);
-        out.changes = difference(now->config, wanted);
+        out.changes = difference(now->config, wanted, secrets);
         for (auto& line : cluster::effects_on_packages(*now, wanted)) out.changes.push_back(std::move(line));
         if (!out.changes.empty())
             for (auto& line : moves_of(*now, from, asked)) out.changes.push_back(std::move(line));
@@ -327,6 +339,9 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
     auto& r = *c->request;
     if (!installed) return r.error(failed, installed.error().message);
     c->asked_in = r.copy_of_state();
+    for (const auto& item : *installed)
+        for (const auto& param : item.info ? item.info->params : std::vector<plugin::param_info>())
+            if (param.secret) c->secrets.insert(param.name);
     auto work = [files = c->files, plugins = *installed, dir = r.backend().plugin_dir(), now = c->asked_in] {
         read_files out{check_files(files, plugins, dir, now->config), {}};
         out.programs = programs_of(out.checked.config);

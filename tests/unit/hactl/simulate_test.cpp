@@ -58,6 +58,12 @@ TEST_CASE("a forecast reads as a timeline, then a table, then what ends nowhere"
     CHECK(render_forecast(same, plain).starts_with("This configuration is in force already.\n\nPACKAGE"));
 }
 
+TEST_CASE("a package whose halt has failed does not look like one that runs") {
+    const auto seen = json::parse(
+        R"({"packages":[{"name":"f","before":"n1","after":"n1","halt_failed":true,"reason":"f failed to halt"}]})");
+    CHECK(render_forecast(seen, console()).ends_with("halt failed\n\nNot up in the end:\n  f failed to halt\n"));
+}
+
 TEST_CASE("simulate: what happens, in the order of the command line") {
     auto run = run_command({"simulate",
                             "--fail-node",

@@ -113,3 +113,12 @@ TEST_CASE("a broken program does not keep root from taking a role away") {
     REQUIRE_FALSE(programs.empty());
     for (const auto& program : programs) CHECK(program.in_force);
 }
+
+TEST_CASE("a list of changes leaves out the values of secret parameters") {
+    auto with = [](const std::string& value) {
+        return read(cluster_file + "stonith_param pin " + value + "\nstonith_node_param n1 pin " + value + '\n');
+    };
+    CHECK(difference(with("1234"), with("5678"), {"pin"}) ==
+          std::vector<std::string>{"stonith strip: stonith_param pin (hidden) -> pin (hidden)",
+                                   "stonith strip: stonith_node_param n1 pin (hidden) -> n1 pin (hidden)"});
+}

@@ -49,6 +49,13 @@ TEST_CASE("ocf: an agent that can't work begins nothing, and says why") {
     CHECK_THAT(answer.text, Contains(words));
 }
 
+TEST_CASE("ocf: the second word of a password is not told as a wrong name") {
+    auto config = agent("Dummy");
+    config.params.emplace("secret_parameters", "fake=my Sup3r=1");
+    const auto answer = test::host_process(config).call(verb::start);
+    CHECK_THAT(answer.text, Contains("does not know a name in secret_parameters") && !Contains("Sup3r"));
+}
+
 TEST_CASE("ocf: an agent that lies is found out") {
     const test::scratch dir;
     auto told = test::host_process(agent(own_agent(dir, "monitor) exit 7;;"))).call(verb::start);

@@ -190,7 +190,7 @@ TEST_CASE("nothing is accepted that the return to the former links would lose or
     auto wanted = lab.state.config;
     auto said = [&] {
         auto found = runtime::against_change_beside_links(lab.state, wanted);
-        return found.empty() ? "" : to_text(found.front());
+        return found.empty() ? "" : to_text(found.back());
     };
     auto& interface = wanted.cluster.nodes.front().interfaces.front();
     interface.heartbeat_ip = {"10.77.0.99/24"};
@@ -204,6 +204,12 @@ TEST_CASE("nothing is accepted that the return to the former links would lose or
     SECTION("the former links have to fit in again") {
         wanted.packages.front().variables.emplace("x", std::string(limits::file_bytes, 'x'));
         CHECK_THAT(said(), Catch::Contains("could not be taken back"));
+    }
+    SECTION("a package that needs the new lines") {
+        lab.state.former_links.reset();
+        lab.state.config.cluster.nodes.front().interfaces.front().stationary_ip = {"10.77.0.50/24"};
+        interface.heartbeat_ip = {"10.77.0.98/24"};
+        CHECK_THAT(said(), Catch::Contains("must then mend this: 10.77.0.50 is also an address of node"));
     }
     SECTION("the former address") {
         for (auto& package : wanted.packages)
