@@ -213,6 +213,11 @@ exit_code package_remove(context& c) {
     if (!change) return report(c, change.error());
     if (std::erase_if(change->wanted.packages, [&name](const auto& item) { return item.name == name; }) == 0)
         return say_nothing_to_do(c, "there is no package " + name + ", so nothing was changed");
+    for (const auto& other : change->wanted.packages)
+        for (const auto& item : other.dependencies)
+            if (item.package == name)
+                return refuse(c, "package " + other.name + " has a dependency on " + name +
+                                     ": first take that out, or remove " + other.name);
     change->remove = {name};
     return finish_change(c, *change, "package " + name + " is removed");
 }

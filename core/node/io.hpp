@@ -226,8 +226,9 @@ struct links_seen {
     std::vector<std::string> unlisted;  // nodes that have the cluster's key, and are in no configuration here
     std::set<std::string> quiet;        // links over which nothing has come lately
     std::set<std::string> missed;       // nodes that have not answered over some link lately
-    bool needs_new_ones = false;  // while links are being replaced: the former ones don't bring some node any more
-    MAINSTAY_FIELDS(unlisted, dead, links, since, reached, quiet, missed, needs_new_ones)
+    bool needs_new_ones = false;      // while links are being replaced: the former ones don't bring some node any more
+    std::set<std::string> other_key;  // nodes that send datagrams which the key of this node does not fit
+    MAINSTAY_FIELDS(unlisted, dead, links, since, reached, quiet, missed, needs_new_ones, other_key)
 };
 
 // Asks node `to` about programs of packages, at most survey_paths_max paths (survey.hpp). The answer comes as

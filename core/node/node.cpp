@@ -272,9 +272,9 @@ void node::publish(turn& now) {
     lease_.dates().acknowledged(now.raft.current_term(), now.raft.quorum_contact(now.at), now.times.lease, required);
 }
 
-std::string node::waiting_for(time_point at, const std::set<std::string>& other_key) const {
+std::string node::waiting_for(time_point at) const {
     return mainstay::node::waiting_for(look(at), fencing_.tied(), formation_.refusal(), alarms_.store_trouble(),
-                                       other_key);
+                                       links_.other_key());
 }
 
 // ---- the whole state as bytes --------------------------------------------------------------------

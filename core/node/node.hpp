@@ -68,7 +68,7 @@ public:
     // When it last heard a leader, or led with a quorum itself.
     [[nodiscard]] time_point last_led() const { return std::max(log().leader_heard(), replica_.led_until()); }
     // Why it has no leader or no vote; empty = it waits for nothing.
-    [[nodiscard]] std::string waiting_for(time_point at, const std::set<std::string>& other_key = {}) const;
+    [[nodiscard]] std::string waiting_for(time_point at) const;
 
     [[nodiscard]] bytes save() const;
     // `former`: the state of a node at hand. A configuration that is the same is not parsed again.

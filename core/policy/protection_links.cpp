@@ -76,6 +76,7 @@ std::string examiner::why_not_without(const std::string& name, const std::vector
     std::erase_if(rest, [&name](const auto& link) { return link.name == name; });
     auto why = why_split(rest);
     if (why.empty()) return why;
+    if (state_.former_links) return "not known while the new links are tried";
     if (!rest.empty() && now_.present.size() > 2 && reached_from(now_.self, rest, now_.present).size() == 1)
         return state_.node_name(now_.self) + " hears nobody over the other links, and can't tell whether the others do";
     return "the only one that joins the nodes: " + why;

@@ -170,11 +170,14 @@ public:
         return all;
     }
     [[nodiscard]] std::string restart_trouble() const override {
-        if (auto name = machine::host_name(); options_.named_after_host && name != options_.node)
+        // This daemon may have started under a wrong name, which somebody has corrected since.
+        const auto own = node_->state().nodes.find(node_->self());
+        const auto& right = own == node_->state().nodes.end() ? options_.node : own->second.name;
+        if (auto name = machine::host_name(); options_.named_after_host && name != right)
             return "the host name has changed to " + name +
                    ", so this node could not come back after a restart of its "
                    "service: hostnamectl set-hostname " +
-                   options_.node;
+                   right;
         if (auto trouble = machine_->plugin_or_store_trouble(); !trouble.empty()) return trouble;
         const auto lost = store_->look().lost;
         if (lost.empty()) return machine_->key_trouble();
@@ -593,7 +596,7 @@ private:
             for (const auto& name : node_->active_packages()) waits += (waits.empty() ? ": " : ", ") + name;
             const auto& state = node_->state();
             const auto* head = state.is_detached(node_->self())
-                                   ? "; this node is detached, so these run on unwatched until systemctl start mainstay"
+                                   ? "; this node is detached, so these run on unwatched until the service runs again"
                                    : "; packages here";
             log_line("info", "asked to end" + (waits.empty() ? waits : head + waits));
             wait_for_signal();

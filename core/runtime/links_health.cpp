@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/controls.hpp"
+#include "runtime/admin/link_hints.hpp"
 #include "runtime/links_worker.hpp"
 
 namespace mainstay::runtime {
@@ -106,9 +107,10 @@ void links::worker::tell_faults(time_point at) {
     constexpr duration lately{60'000'000};  // few of their datagrams come through
     std::erase_if(unlisted, [&](const auto& item) { return at - item.second > lately; });
     for (const auto& [node, when] : unlisted) now.unlisted.push_back(node);
-    if (now.links == told.links && now.since == told.since && now.reached == told.reached && now.dead == told.dead &&
-        now.unlisted == told.unlisted && now.quiet == told.quiet && now.missed == told.missed &&
-        now.needs_new_ones == told.needs_new_ones)
+    now.other_key = nodes_with_other_key(status(at), at);
+    if (now.other_key == told.other_key && now.links == told.links && now.since == told.since &&
+        now.reached == told.reached && now.dead == told.dead && now.unlisted == told.unlisted &&
+        now.quiet == told.quiet && now.missed == told.missed && now.needs_new_ones == told.needs_new_ones)
         return;
     told = now;
     tell.seen(std::move(now));

@@ -40,6 +40,8 @@ void world::address(const std::string& name, const std::string& address, bool th
     ways_.clear();
 }
 
+void world::drop_above(const std::string& name, std::size_t size) { at(name).datagram_max = size; }
+
 void world::hold_back(const std::string& from, duration pace) {
     say(at(from), "ITS DATAGRAMS ARE HELD BACK");
     held_back_.try_emplace(from);

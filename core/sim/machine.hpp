@@ -33,7 +33,8 @@ struct world::machine {
     cluster_config file;  // its cluster.conf
 
     // ---- the cables: no power needed ----
-    std::set<std::string> lacks;  // configured addresses that no interface of the machine has
+    std::set<std::string> lacks;   // configured addresses that no interface of the machine has
+    std::size_t datagram_max = 0;  // larger datagrams do not arrive; 0 = no limit
     std::set<std::string> subnets_down;
     bool links_down = false;  // set down on this machine; a boot brings them up
 

@@ -455,6 +455,9 @@ std::uint64_t world::admin(const std::string& name, node::admin_body body, durat
 
 void world::deliver(machine& where, node::input item) {
     if (!where.daemon) return;
+    if (const auto* got = std::get_if<node::datagram>(&item);
+        got != nullptr && where.datagram_max > 0 && got->data.size() > where.datagram_max)
+        return;
     if (now_ < where.paused_until) {
         constexpr std::size_t inbox_max = 2000;  // a socket buffer is finite; what the guard says has its own
         bool full = where.inbox.size() >= inbox_max && std::holds_alternative<node::datagram>(item);

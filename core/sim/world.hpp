@@ -95,6 +95,8 @@ public:
     // `other` does not answer this node over one of its links. Empty: all do.
     void misses_on_a_link(const std::string& name, const std::string& other);
     void firewall(const std::string& name, bool inwards, bool closed);
+    // This machine gets no datagram above that size, so its log may stall while its beats go on. 0 = all sizes.
+    void drop_above(const std::string& name, std::size_t size);
     // The last heartbeat link of the configuration is a serial cable between these two. cut() leaves it alone.
     void lay_cable(const std::string& one, const std::string& other);
     // The datagrams of this node wait in a queue, and each receiver gets the oldest one at every `pace`.

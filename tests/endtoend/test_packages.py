@@ -131,6 +131,8 @@ class OnlineChange(PackageCase):
         self.assertIn("halt it before run_script is changed", refused.stdout + refused.stderr)
         where = r"one.conf:\d+: error: run_script: can't be applied now: .*hactl package halt one first"
         self.assertRegex(refused.stderr, where)
+        planned = self.lab.hactl("node2", "cluster", "apply", "--plan", *self.lab.files("node2"), check=False)
+        self.assertRegex(planned.stderr, where)
         checked = self.lab.hactl("node2", "cluster", "check", *self.lab.files("node2"), check=False)
         self.assertEqual(checked.returncode, 1)
         self.assertRegex(checked.stderr, where)

@@ -2,6 +2,7 @@
 import os
 import unittest
 
+from cluster import program
 from mainstay_case import MainstayCase
 
 SCRIPT = "#!/bin/sh\nexit 0\n"
@@ -107,6 +108,14 @@ class Programs(MainstayCase):
         self.hactl("apply", code=0)
         self.assertFalse(os.path.exists(self.lab.path("node2", "/var/lib/misc/env.validate")))
 
+    def test_a_change_that_is_broken_off_during_its_check_is_dropped(self):
+        self.script("check", '#!/bin/sh\ncd /var/lib/misc; [ -e pid ] || exit 0\n'
+                    'kill "$(cat pid)"; tail --pid "$(cat pid)" -s 0.1 -f /dev/null; rm pid\n')
+        self.lab.run("node1", "sh", "-c", 'echo $$ >/var/lib/misc/pid; exec "$@"', "sh", program("hactl"), "cluster",
+                     "apply", *self.lab.files("node1"), check=False, limit_s=60)
+        self.lab.wait("the end of the check", lambda: not os.path.exists(self.lab.path("node1", "/var/lib/misc/pid")))
+        self.assertIn("package mail: added", self.hactl("apply", code=0))
+
     def test_a_move_looks_at_its_target_first(self):
         self.hactl("apply", code=0)
         self.lab.hactl("node1", "package", "start", "mail", "node1")
@@ -159,6 +168,8 @@ class Programs(MainstayCase):
         self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
         self.assertIn("mail-probe is missing on node3", run.stderr)
         self.assertNotIn("halt probe", lab.hactl("node1", "history").stdout)
+        run = lab.hactl("node1", "package", "remove", "mail", check=False)
+        self.assertIn("package probe has a dependency on mail", run.stderr)
 
     def test_fail_fast_resets_no_standby_that_is_unfit(self):
         lab = self.lab

@@ -180,6 +180,7 @@ void interpreter::command(const words& said) {
     if (verb == "renumber") return renumber(said);
     if (verb == "file") return world().file(name, text_);
     if (verb == "lacks" || verb == "has") return world().address(name, said.at(2), verb == "has");
+    if (verb == "drops-above") return world().drop_above(name, std::stoul(said.at(2)));
     if (verb == "misses") return world().misses_on_a_link(name, said.size() > 2 ? said.at(2) : "");
     if (verb == "links") return world().links(name, said.at(2) == "up");
     if (verb == "hactl") return admin(said);

@@ -76,13 +76,18 @@ local_record::active record_of(const view& now, const runner& item, runner_phase
     return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only(), item.kept_variables()};
 }
 
-// The quorum is back while a package still halts because the lease has ended. The others would call it running.
+// The service stops, and this node halts its packages by itself although its lease holds. That is no failure.
+bool halts_for_its_stop(const view& now) { return now.self.leaves && !now.lease.has_lapsed(); }
+
+// A leader is heard while this node halts a package without its order. The others would call the package running.
 void tell_of_own_halt(turn& now, const std::string& name, const cluster::package_state& logged, const runner& here) {
     if (logged.phase != cluster::package_phase::running || here.phase() != runner_phase::halting || !now.settled() ||
         !is_led(now) || now.ask.is_open(report_on(name)))
         return;
     now.ask.submit_about(now, report_on(name),
-                         cluster::package_halt{name, logged.generation, "the lease of its node has ended"});
+                         cluster::package_halt{name, logged.generation,
+                                               halts_for_its_stop(now) ? "the service of its node is stopped"
+                                                                       : "the lease of its node has ended"});
 }
 
 }  // namespace
@@ -495,7 +500,8 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
             continue;
         }
         auto what = *news.report;
-        if (what == report::halted && is_over(name, item.generation())) what = report::lease_ended;
+        if (what == report::halted && is_over(name, item.generation()) && !halts_for_its_stop(now))
+            what = report::lease_ended;
         // The address failed because its network is down here. This node may run the package again when that is back.
         if (what == report::start_exit_2 && conditions_.has_subnet_down(now, item.config())) what = report::halted;
         // An outage of the network ends services, and takes addresses along. That is no reason to avoid this node.

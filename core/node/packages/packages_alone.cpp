@@ -3,6 +3,7 @@
 
 #include "node/packages/lease.hpp"
 #include "node/packages/packages.hpp"
+#include "node/peers/hearing.hpp"
 
 namespace mainstay::node {
 
@@ -12,7 +13,10 @@ namespace {
 // There is none if the others run it already, or if the end of the lease will reset this node.
 duration time_for_dependents(const view& now) {
     const auto& cluster = now.state.config.cluster;
-    const bool resets = cluster.on_quorum_loss == cluster_config::quorum_loss::reset && !lease_is_endless(now);
+    // A leader may renew the lease of a stopping node, although its orders do not get through.
+    const bool is_renewed = now.self.leaves && is_led(now) && !now.lease.has_lapsed();
+    const bool resets =
+        cluster.on_quorum_loss == cluster_config::quorum_loss::reset && !lease_is_endless(now) && !is_renewed;
     return resets || now.lease.has_just_given_way(now) ? duration{0} : cluster.lease_halt_timeout / 2;
 }
 

@@ -18,6 +18,7 @@ bool own_links::seen(turn& now, const links_seen& item) {
     unlisted_ = item.unlisted;
     quiet_links_ = item.quiet;
     missed_ = item.missed;
+    other_key_ = item.other_key;
     needs_new_ones_ = item.needs_new_ones;
     tell_cut_off(now, was);
     return !cut_off() && !former.empty() && (former != links_ || dead_before != dead_links_);

@@ -24,6 +24,7 @@ public:
     [[nodiscard]] std::string reasons() const;
     [[nodiscard]] std::string has_old_configuration(const view& now) const;
     [[nodiscard]] const std::vector<std::string>& unlisted() const { return unlisted_; }
+    [[nodiscard]] const std::set<std::string>& other_key() const { return other_key_; }
     // Tells the edge which links to use.
     void follow(turn& now);
     // The configurations whose links links_wanted asks for, without this node's own file.
@@ -36,7 +37,7 @@ public:
     void tell_dead(turn& now);
 
     MAINSTAY_FIELDS(links_, dead_links_, unlisted_, links_told_, links_changed_, links_news_, by_file_, by_file_since_,
-                    reached_since_, reached_, quiet_links_, missed_, needs_new_ones_)
+                    reached_since_, reached_, quiet_links_, missed_, needs_new_ones_, other_key_)
 
 private:
     [[nodiscard]] bool misses_a_link(const view& now, node_id id) const;
@@ -47,6 +48,7 @@ private:
     std::set<std::string> dead_links_;          // nothing comes over them from nodes that other links reach
     std::set<std::string> quiet_links_;         // see links_seen
     std::set<std::string> missed_;
+    std::set<std::string> other_key_;
     bool needs_new_ones_ = false;
     std::vector<std::string> unlisted_;  // nodes that have the key and are in no configuration here
     links_wanted links_told_;            // to the edge

@@ -52,7 +52,7 @@ void cluster_apply(admin_request& r);
 
 // In handlers_forecast.cpp.
 // Answers with what would come of `body`, and changes nothing. A refusal is the one that the command would get.
-void plan(admin_request& r, const node::admin_body& body, json more);
+void plan(admin_request& r, const node::admin_body& body, json more, const json& if_refused);
 void simulate(admin_request& r);
 
 // In handlers_key.cpp.

@@ -158,7 +158,7 @@ void node_halt(admin_request& r) {
     look_afresh(r, policy::places_of_node_halt(r.state(), r.state().find_node(r.text("node"))),
                 [asked, more](admin_request& self, const auto& then) {
                     self.assumed = then;
-                    plan(self, asked, more);
+                    plan(self, asked, more, json());
                 });
 }
 

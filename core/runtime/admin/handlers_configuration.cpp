@@ -207,6 +207,8 @@ cluster::command_body configure_command(const admin_request& r, const candidate&
 }
 
 void answer_apply(admin_request& r, const candidate& c, comparison compared) {
+    // The checks may take minutes. Who has broken them off does not expect the change any more.
+    if (*r.caller().has_hung_up) return;
     auto found = json::parse(problems_json(c.checked.found));
     if (!c.checked.ok())
         return r.error(invalid, "the configuration has errors; nothing was applied", {{"problems", found}});

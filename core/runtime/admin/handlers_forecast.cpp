@@ -24,14 +24,14 @@ forecast_answer<policy::forecast> or_refusal(result<policy::forecast> found) {
     return tl::make_unexpected(forecast_refusal{forecast_refusal::kind::refused, found.error().message, {}});
 }
 
-void not_foreseen(const admin_request& r, const forecast_refusal& why, admin_error refusal) {
-    if (why.what == forecast_refusal::kind::refused) return r.error(refusal, why.message);
+void not_foreseen(const admin_request& r, const forecast_refusal& why, admin_error refusal, const json& if_refused) {
+    if (why.what == forecast_refusal::kind::refused) return r.error(refusal, why.message, if_refused);
     bool nonsense = why.what == forecast_refusal::kind::nonsense;
     r.error(nonsense ? bad_params : not_found, why.message, {{nonsense ? "expected" : "nearest", why.hint}});
 }
 
 template <class See>
-void answer_forecast(admin_request& r, See see, json more) {
+void answer_forecast(admin_request& r, See see, json more, const json& if_refused = json()) {
     auto from = outset_of(r.core(), r.backend().links(), boot_now(), wall_now());
     auto refusal = from.leader || !r.state().formed() ? refused : no_leader;
     auto work = [now = r.copy_of_state(), from, see = std::move(see)]() -> forecast_answer<std::string> {
@@ -39,8 +39,8 @@ void answer_forecast(admin_request& r, See see, json more) {
         if (!found) return tl::make_unexpected(found.error());
         return forecast_json(*now, *found);
     };
-    r.beside_core(std::move(work), [more = std::move(more), refusal](admin_request& self, auto told) {
-        if (!told) return not_foreseen(self, told.error(), refusal);
+    r.beside_core(std::move(work), [more = std::move(more), refusal, if_refused](admin_request& self, auto told) {
+        if (!told) return not_foreseen(self, told.error(), refusal, if_refused);
         if (!self.caller().is_root() && told->size() > limits::user_forecast_bytes)
             return self.error(refused, "this forecast has more than " +
                                            std::to_string(limits::user_forecast_bytes / 1024) +
@@ -92,7 +92,7 @@ void check_and_simulate(admin_request& r, const result<plugin_list>& installed) 
 
 }  // namespace
 
-void plan(admin_request& r, const node::admin_body& body, json more) {
+void plan(admin_request& r, const node::admin_body& body, json more, const json& if_refused) {
     const auto* asked = std::get_if<cluster::command_body>(&body);
     const auto* first = std::get_if<node::form_cluster>(&body);
     if (first != nullptr)
@@ -102,7 +102,7 @@ void plan(admin_request& r, const node::admin_body& body, json more) {
     if (asked == nullptr) return r.error(bad_params, "there is no plan of this", {{"expected", "no plan"}});
     auto wrong = cluster::against_newer_command(r.state(), *asked);
     if (wrong.empty()) wrong = policy::against_sending(r.state(), *asked);
-    if (!wrong.empty()) return r.error(refused, wrong);
+    if (!wrong.empty()) return r.error(refused, wrong, if_refused);
     // The id has a hash of the configuration, with its passwords.
     if (r.caller().is_root()) more["plan_id"] = cluster::plan_id_of(r.state(), *asked);
     answer_forecast(
@@ -111,7 +111,7 @@ void plan(admin_request& r, const node::admin_body& body, json more) {
             const cluster::state& now, const policy::outset& from) {
             return or_refusal(so ? policy::foresee(now, from, {}) : policy::foresee(now, from, {item}));
         },
-        std::move(more));
+        std::move(more), if_refused);
 }
 
 void simulate(admin_request& r) {

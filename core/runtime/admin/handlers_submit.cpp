@@ -55,7 +55,7 @@ void submit(admin_request& r, cluster::command_body body) {
 void ask_node(admin_request& r, node::admin_body body, const json& more, const json& if_refused) {
     if (!r.state().formed() && !std::holds_alternative<node::form_cluster>(body))
         return r.error(not_formed, "this node is in no cluster yet: hactl status says what it waits for");
-    if (r.is_true("plan")) return plan(r, body, more);
+    if (r.is_true("plan")) return plan(r, body, more, if_refused);
     if (auto id = r.text("plan_id"); !id.empty()) {
         const auto* asked = std::get_if<cluster::command_body>(&body);
         if (asked == nullptr) return r.error(bad_params, "there is no plan of this", {{"expected", "no plan_id"}});

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -21,6 +22,7 @@ class admin_users;
 struct admin_caller {
     std::string user;
     admin_users* users;  // null for root, whom nothing limits
+    std::shared_ptr<bool> has_hung_up = std::make_shared<bool>(false);
     [[nodiscard]] bool is_root() const { return users == nullptr; }
 };
 

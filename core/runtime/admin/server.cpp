@@ -228,6 +228,7 @@ private:
     void close() {
         if (!open_) return;
         open_ = false;
+        *caller_.has_hung_up = true;
         patience_.cancel();
         boost::system::error_code ignored;
         socket_.close(ignored);

@@ -55,7 +55,7 @@ public:
             out["problem"] = or_null(backend_.initial_problem());
             out["waiting_for"] = core_.forming().not_heard();
         }
-        auto waiting = core_.waiting_for(now_, nodes_with_other_key(links_, now_));
+        auto waiting = core_.waiting_for(now_);
         const auto hints = status_hints(backend_, links_, waiting, now_);
         out["waiting"] = or_null(waiting);
         out["hints"] = hints;

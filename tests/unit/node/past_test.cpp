@@ -126,9 +126,10 @@ TEST_CASE("a node does not guess that a voter is off whose datagrams have anothe
     info.store = store_id{101};
     info.log.log = lab.log;
     info.log.commit = lab.index;
-    const nodes::node machine(info, {nodes::at(1), wall_time{1}});
+    nodes::node machine(info, {nodes::at(1), wall_time{1}});
     auto guesses = [&machine](const char* other_key) {
-        const auto text = machine.waiting_for(nodes::at(60'000), {other_key});
+        machine.step(nodes::links_seen{.other_key = {other_key}}, {nodes::at(2), wall_time{2}});
+        const auto text = machine.waiting_for(nodes::at(60'000));
         INFO(text);
         CHECK(text.find("waiting for n2") != std::string::npos);
         return std::pair{text.find("--certify-down") != std::string::npos,
