@@ -71,7 +71,7 @@ std::string only_state(std::string_view status) {
     while (!status.empty()) {
         auto line = status.substr(0, status.find('\n'));
         status.remove_prefix(std::min(line.size() + 1, status.size()));
-        for (const char* name : {"Name:", "State:", "Threads:", "Pid:", "PPid:", "Uid:", "NSpgid:", "NSsid:"})
+        for (const char* name : {"Name:", "State:", "Threads:", "Pid:", "PPid:", "Uid:", "NSpid:", "NSpgid:", "NSsid:"})
             if (line.starts_with(name)) kept.append(line).push_back('\n');
     }
     return kept;
@@ -276,6 +276,7 @@ bool parse_status(std::string_view text, process_info& out) {
         if (name == "Uid") std::from_chars(value.data(), value.data() + value.size(), out.user);
         // The first number is the one in our own process namespace.
         if (name == "NSpgid") out.group = number(value);
+        if (name == "NSpid") out.in_container = value.find('\t') != std::string_view::npos;
         if (name == "NSsid") out.session = number(value);
     }
     out.zombie = out.first_thread_ended && !out.has_threads;
@@ -399,7 +400,10 @@ std::optional<std::vector<process_info>> process_table::look() {
         const auto limits = read(process.pid, "limits");
         if (brand_limits(limits).brand() == 0) continue;
         const std::string group(unified_group(read(process.pid, "cgroup")));
-        if (is_of_a_stranger(process.pid, group, own_group, blind)) continue;
+        // A package may have moved a process there. In a container, a stranger can be root.
+        const bool may_be_moved = is_filled_by_root(group) && !process.in_container &&
+                                  read(process.pid, "loginuid") == read(root_, "loginuid");
+        if (!may_be_moved && is_of_a_stranger(process.pid, group, own_group, blind)) continue;
         origins[process.pid] = origin_of(group, own_group, limits);
         process.brand = origins[process.pid].limits.brand();
     }

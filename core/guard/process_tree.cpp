@@ -138,6 +138,15 @@ void kill_groups(const std::vector<process_info>& all, const std::vector<process
     }
 }
 
+// A server that was told to end may start programs to save its data. They are its own business while it lives.
+std::set<pid_t> ending_tree::helpers_of_told() const {
+    std::set<pid_t> found;
+    for (const auto& member : members_)
+        if (told_.contains(member.pid)) found.insert(member.pid);
+    add_descendants(members_, found);
+    return found;
+}
+
 bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal) {
     // What a package has left below a user's systemd is killed with all that it starts. If new processes with its mark
     // still appear there, somebody else makes them. They are killed too, but the halt does not wait for them.
@@ -159,18 +168,18 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
     members_ = std::move(now);
     std::set<pid_t> parents;
     for (const auto& member : members_) parents.insert(member.parent);
+    auto helpers = signal == SIGTERM ? helpers_of_told() : std::set<pid_t>();
     missed_some_ = false;
     for (const auto& member : members_) {
         // It ends with its child. Told to end, it would kill that child after 2 s, whatever time the halt allows.
         if (signal != SIGKILL && is_su(member) && parents.contains(member.pid)) continue;
         // SIGTERM once: some take a second one for impatience.
         bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
-        if (!wanted) continue;
+        if (!wanted || (helpers.contains(member.pid) && !missed_.contains(member.pid))) continue;
         // A process that has made a session of its own since the look gets no signal. It is told at the next look.
-        if (signal_process(member, signal))
-            told_.insert(member.pid);
-        else
-            missed_some_ = true;
+        const bool is_told = signal_process(member, signal);
+        (is_told ? told_ : missed_).insert(member.pid);
+        missed_some_ = missed_some_ || !is_told;
     }
     if (signal == SIGKILL) kill_groups(all, members_);
     if (!members_.empty()) return false;

@@ -20,12 +20,13 @@ struct process_info {
     pid_t session = 0;
     bool zombie = false;
     bool first_thread_ended = false;
-    bool has_threads = false;  // more than one
-    std::string name;          // of its program, as ps shows it
-    std::string mark;          // value of MAINSTAY_PROCESS, or empty
-    std::string call;          // the plugin call that started it (call_mark), or empty
-    std::uint64_t brand = 0;   // read only if there is no mark; 0 = none
-    bool below_user = false;   // in a user's own systemd, where that user can give it any mark
+    bool in_container = false;  // it has a process namespace below ours
+    bool has_threads = false;   // more than one
+    std::string name;           // of its program, as ps shows it
+    std::string mark;           // value of MAINSTAY_PROCESS, or empty
+    std::string call;           // the plugin call that started it (call_mark), or empty
+    std::uint64_t brand = 0;    // read only if there is no mark; 0 = none
+    bool below_user = false;    // in a user's own systemd, where that user can give it any mark
     bool in_package_group = false;
     uid_t user = 0;  // the real one
 };
@@ -77,8 +78,11 @@ public:
     [[nodiscard]] const std::vector<process_info>& members() const { return members_; }
 
 private:
+    [[nodiscard]] std::set<pid_t> helpers_of_told() const;
+
     std::vector<process_info> members_;  // as of the last look
     std::set<pid_t> told_;               // members that got a signal
+    std::set<pid_t> missed_;             // members that a signal did not reach
     bool missed_some_ = true;            // also before the first look
     int kills_ = 0;                      // looks with SIGKILL
     int looks_ = 0;                      // looks that found the tree empty, but unidentified orphans elsewhere

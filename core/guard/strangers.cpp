@@ -29,6 +29,16 @@ bool is_of_somebody_else(std::string_view group, std::string_view own, bool othe
     return true;
 }
 
+bool is_filled_by_root(std::string_view group) {
+    for (auto rest = group; rest.find('/') != std::string_view::npos;) {
+        rest.remove_prefix(rest.find('/') + 1);
+        const auto name = rest.substr(0, rest.find('/'));
+        if (name.ends_with(".service") || name.starts_with("user")) return false;
+        if (name.ends_with(".scope")) return name == rest && !name.starts_with("session-");
+    }
+    return !group.empty();
+}
+
 std::string session_of(std::string_view group) {
     constexpr std::string_view begin = "session-";
     constexpr std::string_view end = ".scope";

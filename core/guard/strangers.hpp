@@ -18,6 +18,9 @@ namespace mainstay::guard {
 // `systemd-run --scope`. Any other group, and one that can't be read, is somebody else's.
 [[nodiscard]] bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login);
 
+// True for a scope that root has named (`systemd-run --scope --unit`), and for a group outside of all units.
+[[nodiscard]] bool is_filled_by_root(std::string_view group);
+
 // "c1" for the group ".../session-c1.scope". Empty if it is not the group of a session.
 [[nodiscard]] std::string session_of(std::string_view group);
 

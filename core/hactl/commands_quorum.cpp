@@ -126,7 +126,9 @@ json plan_of_fence(const context& c, const std::string& node) {
 std::string against_fence(const std::string& node, const json& plan) {
     if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
         return "the cluster would stop without " + node + " (" + stopped +
-               "). Bring the other nodes back first. To switch it off all the same: --force";
+               "). Bring back what is missing first: a node, an arbitrator or a fencing device. "
+               "To switch it off all "
+               "the same: --force";
     const auto why = text_of(plan, "relays");
     return why.empty() ? why : why + ". Repair the network first. To switch it off all the same: --force";
 }

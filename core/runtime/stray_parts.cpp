@@ -70,6 +70,14 @@ bool is_behind_a_link(std::filesystem::path path) {
     return false;
 }
 
+// True for a file, and for a link that leads nowhere.
+bool is_no_directory(const std::string& path) {
+    using std::filesystem::file_type;
+    std::error_code none;
+    const auto type = std::filesystem::status(path, none).type();
+    return type == file_type::regular || (type == file_type::not_found && std::filesystem::is_symlink(path, none));
+}
+
 // The directory of a bind mount, or an image. Empty if the source is something else, or may come with another mount.
 std::string local_source_of(const configuration& config, const package_config& package, const filesystem_config& item) {
     const auto path = plain_path(item.name);
@@ -292,6 +300,9 @@ std::map<std::string, std::string> mounts_bound_to_fail(const configuration& con
                 !outer.empty() && ::access(directory.c_str(), F_OK) != 0 && errno == ENOENT)
                 found[package.name] =
                     fmt::format("{} is missing on {}, or a mount of package {} hides it", directory, node, outer);
+            // An earlier mount may bring the directory, or what a link there leads to.
+            if (&item == &package.filesystems.front() && package.dependencies.empty() && is_no_directory(directory))
+                (found[package.name] = directory).append(" is no directory on ") += node;
             // A package with dependencies may exclude the one that uses the directory behind a link.
             const auto mounted = device_at.find(package.dependencies.empty() ? guard::real_path(directory) : directory);
             if (mounted == device_at.end() || directories.count(directory) > 1) continue;

@@ -108,6 +108,13 @@ void describe(story& told, const package_maintenance& body) {
 }
 
 std::string already_so(const state& current, const package_maintenance& asked) {
+    if (const auto found = current.packages.find(asked.package);
+        asked.on && found != current.packages.end() && found->second.maintained) {
+        const auto& known = *found->second.maintained;
+        const bool is_same = known.until == asked.until && (asked.reason.empty() || asked.reason == known.by.reason) &&
+                             (asked.node.empty() || current.find_node(asked.node) == known.node);
+        return is_same ? "package " + asked.package + " is in maintenance already" : "";
+    }
     bool so = !asked.on &&
               all_instances(current, asked.package, "", [](const auto&, const auto& item) { return !item.maintained; });
     return so ? "package " + asked.package + " is not in maintenance" : "";

@@ -35,6 +35,10 @@ TEST_CASE("maintenance begins where the package runs, or where it is told to") {
     CHECK(lab.package("web").maintained->by.actor == "alice@n2");
     CHECK(lab.package("web").maintained->by.reason == "disks");
     CHECK(has(refusal(lab.on()), "in maintenance already"));
+    for (const auto& [name, item] : lab.state.packages)
+        if (item.maintained)
+            CHECK(has(is_so_already(lab.state, package_maintenance{name, "", true, "", item.maintained->until}),
+                      "already"));
     maintenance_lab down;
     down.switch_off();
     CHECK(has(refusal(down.on()), "--node"));

@@ -101,6 +101,11 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     proc.place(20, "/user.slice/user-104.slice/session-c1.scope", no_login);
     proc.place(30, "/user.slice/user-1000.slice/session-c2.scope", "1000");
     proc.place(40, "/system.slice/docker-1f.scope", no_login);  // and the group of 50 can't be read
+    std::ofstream(proc.path() + "/40/status", std::ios::app) << "NSpid:\t40\t1\n";
+    for (pid_t pid : {80, 81, 82}) proc.add(pid, 0, "");
+    proc.place(80, "/system.slice/app.scope", no_login);
+    proc.place(81, "/own", no_login);
+    proc.place(82, "/system.slice/app.scope", "1000");
     proc.add(31, 0, "");
     proc.place(31, "/user.slice/user-1000.slice/session-c3.scope", no_login);
     std::ofstream(proc.path() + "/c1") << "UID=104\nUSER=oracle\nREMOTE_USER=app\nSERVICE=su-l\n";
@@ -111,8 +116,8 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     auto all = table.look();
     REQUIRE(all);
     CHECK(of(*all, 20).brand == 77);
-    CHECK(of(*all, 70).brand == 77);
-    for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63}) CHECK(of(*all, pid).brand == 0);
+    for (pid_t pid : {70, 80, 81}) CHECK(of(*all, pid).brand == 77);
+    for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63, 82}) CHECK(of(*all, pid).brand == 0);
 }
 
 TEST_CASE("a brand does not count in a session that systemd has killed and given up") {

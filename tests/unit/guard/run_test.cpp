@@ -303,6 +303,23 @@ TEST_CASE("whoever is told to end just after it has begun hears of it") {
     }
 }
 
+TEST_CASE("a server behind a shell may start a program to save its data") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    // pace: the save has to outlast some looks of the guard
+    std::ofstream(g.path("server")) << "trap 'sleep 1; echo $? >" << g.path("saved") << "; exit' TERM\n"
+                                    << "echo ready >" << g.path("told") << "\nwhile :; do sleep 1000 & wait; done\n";
+    const auto request =
+        g.run("/bin/sh " + g.path("server") + " >/dev/null; true", {.package = "web", .ends_whole = true});
+    (void)told.read_line();
+    g.send(kill_process{request, duration{60'000'000}, true});
+    g.expect<exited>();
+    std::string code;
+    std::ifstream(g.path("saved")) >> code;
+    CHECK(code == "0");
+}
+
 TEST_CASE("a process that holds the lock of its output does not hold up the guard") {
     real_guard g;
     g.connect();

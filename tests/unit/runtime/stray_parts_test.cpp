@@ -57,6 +57,11 @@ TEST_CASE("a standby notices a missing source of a bind mount, and another file 
     std::filesystem::create_directory_symlink("/proc", dir.path + "/link");
     package.filesystems.front().directory = dir.path + "/link";
     CHECK_THAT(mounts_bound_to_fail(config, "n1", {})["web"], Catch::StartsWith("another file system is mounted"));
+    std::filesystem::create_directory_symlink("/nowhere/x", dir.path + "/dangling");
+    for (const auto& wrong : {dir.path + "/dangling", std::string("/etc/passwd")}) {
+        package.filesystems.front().directory = wrong;
+        CHECK(mounts_bound_to_fail(config, "n1", {})["web"] == wrong + " is no directory on n1");
+    }
 }
 
 TEST_CASE("a mount is no finding if its package has begun during the look") {
