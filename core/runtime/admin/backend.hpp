@@ -35,7 +35,7 @@ public:
     virtual void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) = 0;
     // The same if the answer is optional. A node is left out if only a serial cable reaches it.
     virtual void ask_over_networks(const std::map<std::string, std::vector<std::string>>& /*where*/,
-                                   looks_handler done) {
+                                   looks_handler done) {  // NOLINT(performance-unnecessary-value-param)
         done({});
     }
     // Calls external scripts with `validate` where they may run. `done` comes later, within minutes.
