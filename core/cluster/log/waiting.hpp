@@ -23,7 +23,7 @@ struct waiting {
     node_id from = {};                                         // of a move: the node that the package was to leave
 };
 
-// The end of the refusal of a repeated halt. Who has asked for it waits for the end of the first halt.
+// The log refuses a repeated halt with these words. The node then lets that command wait for the first halt.
 inline constexpr const char* not_over = " has begun already, but is not over: hactl status shows the active packages";
 
 [[nodiscard]] verdict verdict_on(const waiting& now, const command_body& asked);

@@ -207,7 +207,7 @@ cluster::command_body configure_command(const admin_request& r, const candidate&
 }
 
 void answer_apply(admin_request& r, const candidate& c, comparison compared) {
-    // The checks may take minutes. Who has broken them off does not expect the change any more.
+    // The checks may take minutes. An administrator who has pressed Ctrl-C meanwhile does not want the change.
     if (*r.caller().has_hung_up) return;
     auto found = json::parse(problems_json(c.checked.found));
     if (!c.checked.ok())
