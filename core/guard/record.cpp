@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -26,8 +27,8 @@ std::string record_in(const std::string& run_dir) { return run_dir + "/guard.rec
 // Kept free for a time when others have filled the disk.
 constexpr std::size_t room_bytes = 256U << 10U;
 
-bool write_whole(const std::string& path, const std::string& text) {
-    unique_fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+bool write_whole(const std::string& path, const std::string& text, int how = O_TRUNC) {
+    unique_fd file(::open(path.c_str(), O_WRONLY | O_CREAT | how | O_CLOEXEC, 0600));
     for (std::string_view rest = text; file && !rest.empty();) {
         auto written = ::write(file.get(), rest.data(), rest.size());
         if (written < 0 && errno == EINTR) continue;
@@ -35,6 +36,24 @@ bool write_whole(const std::string& path, const std::string& text) {
         rest.remove_prefix(static_cast<std::size_t>(written));
     }
     return bool(file);
+}
+
+// Returns the size of the reserve, which is 0 if it is not there.
+std::size_t size_of(const std::string& room) {
+    struct stat info {};
+    return ::stat(room.c_str(), &info) == 0 ? static_cast<std::size_t>(info.st_size) : 0;
+}
+
+// It frees no more than the record needs, because others take what is free at once.
+void give_room(const std::string& room, std::size_t needed) {
+    constexpr std::size_t block_bytes = 4096;
+    const auto size = size_of(room);
+    (void)!::truncate(room.c_str(), static_cast<off_t>(size - std::min(size, needed + block_bytes)));
+}
+
+void refill(const std::string& room) {
+    if (const auto size = size_of(room); size < room_bytes)
+        (void)write_whole(room, std::string(room_bytes - size, '-'), O_APPEND);
 }
 
 }  // namespace
@@ -47,11 +66,15 @@ result<void> write_record(const std::string& run_dir, const guard_record& record
     bool done = write_whole(fresh, text);
     if (!done && errno == ENOSPC) {
         // An old record would be believed: what is detached would be ended.
+        give_room(room, text.size());
+        done = write_whole(fresh, text);
+    }
+    if (!done && errno == ENOSPC) {
         (void)std::remove(room.c_str());
         done = write_whole(fresh, text);
     }
     if (!done || std::rename(fresh.c_str(), path.c_str()) != 0) return fail(path + ": " + std::strerror(errno));
-    if (::access(room.c_str(), F_OK) != 0) (void)write_whole(room, std::string(room_bytes, '-'));
+    refill(room);
     return {};
 }
 

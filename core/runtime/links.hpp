@@ -41,6 +41,12 @@ struct link_status {
     std::string udp_port;  // empty for other kinds of links
 };
 
+// Returns time_point::min() if no link has brought anything from that node.
+[[nodiscard]] time_point last_heard(const std::vector<link_status>& links, const std::string& name);
+
+// Datagrams come from these nodes that the key of this node does not fit.
+[[nodiscard]] std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links, time_point now);
+
 // The result of status() is at most this old.
 inline constexpr duration link_status_period{200'000};
 

@@ -3,10 +3,32 @@
 #include <utility>
 
 #include "base/controls.hpp"
-#include "runtime/admin/link_hints.hpp"
 #include "runtime/links_worker.hpp"
 
 namespace mainstay::runtime {
+
+time_point last_heard(const std::vector<link_status>& links, const std::string& name) {
+    auto heard = time_point::min();
+    for (const auto& link : links)
+        for (const auto& peer : link.peers)
+            if (peer.name == name) heard = std::max(heard, peer.heard);
+    return heard;
+}
+
+std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links, time_point now) {
+    constexpr duration lately{10'000'000};
+    std::map<std::string, time_point> unreadable;
+    for (const auto& link : links)
+        for (const auto& peer : link.peers)
+            if (peer.unreadable > now - lately) {
+                auto& newest = unreadable.emplace(peer.name, peer.unreadable).first->second;
+                newest = std::max(newest, peer.unreadable);
+            }
+    std::set<std::string> names;
+    for (const auto& [name, newest] : unreadable)
+        if (last_heard(links, name) < newest - lately) names.insert(name);  // else it has the right key on some link
+    return names;
+}
 
 bool links::worker::has_brought(const link& on, const std::string& peer, time_point now,
                                 time_point peer_record::*what) {

@@ -149,6 +149,7 @@ class TieByServer(WithServer):
         self.lab.wait_nodes({"node1": "running", "node2": "running"})
         checked = self.lab.hactl("node1", "cluster", "check", *self.lab.files("node1"), check=False)
         self.assertIn("/etc/mainstay/arbitrator.key is missing on node2", checked.stdout + checked.stderr)
+        self.assertIn("arbitrator_name: an alarm stands", checked.stdout + checked.stderr)
 
     def test_an_arbitrator_at_a_new_address_is_no_protection_until_it_answers(self):
         def survives():

@@ -135,6 +135,7 @@ void check_group(const configuration& config, const package_config& package, con
 
 // What nobody could reach under the mount, and this node could not do without.
 std::string needed_below(const std::string& path) {
+    if (path.starts_with("/run/mainstay-")) return path;  // resources keep their notes there
     for (const char* needed :
          {"/etc/mainstay", "/run/mainstay", "/var/lib/mainstay", "/var/log/mainstay", "/usr/bin", "/dev", "/proc",
           "/sys", "/etc/mainstay/packages", "/usr/sbin", "/usr/lib/mainstay", "/etc/systemd/system",

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/limits.hpp"
+#include "base/shell_words.hpp"
 #include "base/unit_name.hpp"
 #include "model/address.hpp"
 #include "model/mount_path.hpp"
@@ -196,9 +197,15 @@ void check_scripted(const package_config& package, const service_config& service
                 "has no effect without service_cmd: the script says it, with cmrunserv -r");
 }
 
-// The path may stand in quotation marks.
+// Variables, exec or cd may stand before the path.
 bool starts_with_absolute_path(const std::string& command) {
-    return command.starts_with('/') || command.starts_with("\"/") || command.starts_with("'/");
+    const auto all = simple_commands_of(command);
+    if (all.empty()) return false;
+    const auto& words = all.front().words;
+    const auto path = std::find_if(words.begin(), words.end(), [](const std::string& word) {
+        return word != "exec" && word != "cd" && word.find('=') >= word.find('/');
+    });
+    return path != words.end() && path->starts_with('/');
 }
 
 void check_probes(const service_config& service, problems& found) {

@@ -65,7 +65,7 @@ std::string remedy(const program_seen& seen, const named_program& program, const
         case program_seen::kind::not_executable:
             return "; chmod 755 it there, on a file system that is not mounted noexec";
         case program_seen::kind::no_interpreter:
-            return "; head -1 " + program.path + " | cat -A shows it: ^M at its end is a line end of Windows";
+            return "; sed -n 1l " + program.path + " shows it: \\r at its end is a line end of Windows";
         case program_seen::kind::needs_mksh:
             return "; install the package mksh there";
         case program_seen::kind::foreign_line:

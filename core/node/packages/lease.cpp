@@ -118,6 +118,8 @@ void node_lease::have_let_go(turn& now) {
     if (told_detached_ && !detachment.let_go) say_of_detachment(now, detachment.since, false);
 }
 
+bool halts_for_its_stop(const view& now) { return now.self.leaves && !now.lease.has_lapsed(); }
+
 // With at most two voters and proof as the tie-break, no node can lead without this one ("Two voters"). It would need
 // this node's vote, its power-off, or an administrator's promise that it is off. This is evaluated in every turn,
 // before a stored entry is answered.

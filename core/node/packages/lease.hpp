@@ -79,4 +79,7 @@ private:
 // D6, "Two voters": the lease has no end while this node is one of two voters at most, and the tie-break is `proof`.
 [[nodiscard]] bool lease_is_endless(const view& now);
 
+// The service stops, and this node halts its packages by itself although its lease holds. That is no failure.
+[[nodiscard]] bool halts_for_its_stop(const view& now);
+
 }  // namespace mainstay::node

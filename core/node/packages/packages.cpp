@@ -76,9 +76,6 @@ local_record::active record_of(const view& now, const runner& item, runner_phase
     return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only(), item.kept_variables()};
 }
 
-// The service stops, and this node halts its packages by itself although its lease holds. That is no failure.
-bool halts_for_its_stop(const view& now) { return now.self.leaves && !now.lease.has_lapsed(); }
-
 // A leader is heard while this node halts a package without its order. The others would call the package running.
 void tell_of_own_halt(turn& now, const std::string& name, const cluster::package_state& logged, const runner& here) {
     if (logged.phase != cluster::package_phase::running || here.phase() != runner_phase::halting || !now.settled() ||

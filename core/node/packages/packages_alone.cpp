@@ -14,7 +14,7 @@ namespace {
 duration time_for_dependents(const view& now) {
     const auto& cluster = now.state.config.cluster;
     // A leader may renew the lease of a stopping node, although its orders do not get through.
-    const bool is_renewed = now.self.leaves && is_led(now) && !now.lease.has_lapsed();
+    const bool is_renewed = halts_for_its_stop(now) && is_led(now);
     const bool resets =
         cluster.on_quorum_loss == cluster_config::quorum_loss::reset && !lease_is_endless(now) && !is_renewed;
     return resets || now.lease.has_just_given_way(now) ? duration{0} : cluster.lease_halt_timeout / 2;

@@ -1,7 +1,6 @@
 #include "runtime/admin/link_hints.hpp"
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "runtime/admin/hint_words.hpp"
@@ -9,14 +8,6 @@
 namespace mainstay::runtime {
 
 namespace {
-
-time_point last_heard(const std::vector<link_status>& links, const std::string& name) {
-    auto heard = time_point::min();
-    for (const auto& link : links)
-        for (const auto& peer : link.peers)
-            if (peer.name == name) heard = std::max(heard, peer.heard);
-    return heard;
-}
 
 bool has_working_link_to(const std::vector<link_status>& links, const std::string& name) {
     return std::any_of(links.begin(), links.end(), [&name](const auto& link) {
@@ -36,21 +27,6 @@ std::string heartbeat_port_text(const std::vector<link_status>& links) {
     return "the heartbeat port" + (text.empty() ? text : text + ')');
 }
 
-std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links, time_point now) {
-    constexpr duration lately{10'000'000};
-    std::map<std::string, time_point> unreadable;
-    for (const auto& link : links)
-        for (const auto& peer : link.peers)
-            if (peer.unreadable > now - lately) {
-                auto& newest = unreadable.emplace(peer.name, peer.unreadable).first->second;
-                newest = std::max(newest, peer.unreadable);
-            }
-    std::set<std::string> names;
-    for (const auto& [name, newest] : unreadable)
-        if (last_heard(links, name) < newest - lately) names.insert(name);  // else it has the right key on some link
-    return names;
-}
-
 std::vector<std::string> link_hints(const std::vector<link_status>& links, const std::vector<std::string>& expected,
                                     std::string_view said, time_point now) {
     const auto unreadable = nodes_with_other_key(links, now);
@@ -66,7 +42,8 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
         } else if (has_working_link_to(links, name) && last_heard(links, name) == time_point::min()) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is " +
-                          heartbeat_port_text(links) + " open on both?");
+                          heartbeat_port_text(links) +
+                          " open on both? If so, hactl status there says whether it can use its address and that port");
         }
     }
     if (other_key.empty()) return out;

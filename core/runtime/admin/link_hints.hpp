@@ -1,7 +1,6 @@
 // Why a node may not be heard, and what to look at: another key and a closed port both look like a cut cable.
 #pragma once
 
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,8 +17,5 @@ namespace mainstay::runtime {
 
 // "the heartbeat port (UDP 405)"
 [[nodiscard]] std::string heartbeat_port_text(const std::vector<link_status>& links);
-
-// Datagrams come from these nodes that the key of this node does not fit.
-[[nodiscard]] std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links, time_point now);
 
 }  // namespace mainstay::runtime

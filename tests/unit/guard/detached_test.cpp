@@ -253,7 +253,11 @@ static int record_on_a_full_disk(const std::string& directory) {
     record.identity = std::string(50'000, 'i');  // as many processes would make it
     if (!write_record(directory, record)) return 4;
     auto read = read_record(directory);
-    return read && read->detached && read->identity == record.identity ? 0 : 5;
+    if (!read || !read->detached || read->identity != record.identity) return 5;
+    // The reserve has become smaller. It grows again when there is room.
+    std::filesystem::remove(directory + "/fill");
+    if (!write_record(directory, record)) return 6;
+    return std::filesystem::file_size(directory + "/guard.record.room") == 256U << 10U ? 0 : 7;
 }
 
 TEST_CASE("detached is put on record though others have filled the disk") {

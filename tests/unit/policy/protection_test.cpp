@@ -835,6 +835,14 @@ TEST_CASE("the loss of the last link is judged by the half that wins the tie") {
     CHECK_THAT(s.told(), Catch::Contains("eth0: the only one that joins the nodes: bound has nowhere to go"));
 }
 
+TEST_CASE("while new links are tried, nothing is said about the loss of a link") {
+    situation s(text(two_strips));
+    s.now.heard_on["eth1"] = {n1};
+    CHECK_THAT(s.told(), Catch::Contains("eth0: n1 hears nobody over the other links"));
+    s.lab.state.former_links.emplace();
+    CHECK_THAT(s.told(), Catch::Contains("eth0: not known while the new links are tried"));
+}
+
 TEST_CASE("while a third voter is added, the loss of one of the former two is not survived") {
     situation s(text(two_strips));
     s.now.former_voters = {n1, n3};
