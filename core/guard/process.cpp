@@ -210,6 +210,7 @@ bool process::tell_to_end(std::int64_t now_us) {
     due_us_ = now_us + look_again_us;
     if ((whole_tree_ || ends_call_) && !does_without_look() && looks_.look(since_).is_awaited) return false;
     kill_at_us_ += now_us - *untold_since_us_;
+    half_time_us_ = now_us + (kill_at_us_ - now_us) / 2;
     untold_since_us_.reset();
     due_us_ = std::min(kill_at_us_, due_us_);
     if (ends_call_) {
@@ -243,6 +244,8 @@ bool process::is_over(std::int64_t now_us) {
     bool kill = phase_ != phase::ending || ends_call_ || now_us >= kill_at_us_;
     // A shell may have begun its command just after everybody was told to end.
     if (tree_is_gone(kill ? SIGKILL : whole_tree_ ? SIGTERM : 0)) return true;
+    // The first process may have been only a shell. What counts is that the service did not end in its time.
+    if (kill && phase_ == phase::ending && what_.ends_whole) was_too_slow_ = true;
     if (kill) {
         phase_ = phase::killing;
         whole_tree_ = whole_tree_ || !ends_call_;
@@ -291,6 +294,10 @@ process::news process::step(std::int64_t now_us) {
         return news::started;
     }
     if (!tell_to_end(now_us)) return news::none;
+    if (now_us >= half_time_us_) {
+        half_time_us_ = never_us;
+        tree_.stop_sparing_workers();
+    }
     if (ended_) {
         if (!is_over(now_us) && !gives_up(now_us)) return news::none;
         return has_last_output(now_us) ? news::exited : news::none;
@@ -307,11 +314,12 @@ process::news process::step(std::int64_t now_us) {
             due_us_ = std::min(kill_at_us_, now_us + look_again_us);
             if (now_us >= kill_at_us_) {
                 bool whole = whole_tree_;
+                was_too_slow_ = what_.ends_whole;
                 phase_ = phase::killing;
                 due_us_ = now_us + kill_again_us;
                 if (whole) (void)tree_is_gone(SIGKILL);
                 signal(SIGKILL);
-            } else if (whole_tree_ && tree_.missed_some()) {
+            } else if (whole_tree_ && tree_.wants_another_look()) {
                 (void)tree_is_gone(SIGTERM);
             }
             break;
@@ -324,6 +332,8 @@ process::news process::step(std::int64_t now_us) {
 
 std::string process::failure() const { return what_.argv.front() + ": " + exec_error_text(exec_errno_); }
 
-exited process::result() const { return {what_.request, exit_code_, signal_, timed_out_, tail_.text()}; }
+exited process::result() const {
+    return {what_.request, was_too_slow_ ? 0 : exit_code_, was_too_slow_ ? SIGKILL : signal_, timed_out_, tail_.text()};
+}
 
 }  // namespace mainstay::guard

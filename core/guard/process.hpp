@@ -102,6 +102,7 @@ private:
     bool may_be_su_ = true;
     std::uint64_t start_ = 0;  // start time of an adopted process, whose pid may have been reused
     bool timed_out_ = false;
+    bool was_too_slow_ = false;  // a service was still there when its time to end was over
     int looks_overdue_ = 0;
     int exit_code_ = 0;
     int signal_ = 0;
@@ -109,6 +110,7 @@ private:
     std::int64_t due_us_;
     std::int64_t wake_us_ = never_us;  // the process is stopped; look at it again at this time
     std::int64_t kill_at_us_ = 0;
+    std::int64_t half_time_us_ = never_us;         // between SIGTERM and SIGKILL
     std::optional<std::int64_t> untold_since_us_;  // it is to end, but the look at its tree has not come
     std::int64_t output_until_us_ = never_us;
     std::int64_t give_up_us_ = never_us;

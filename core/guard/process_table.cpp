@@ -299,6 +299,14 @@ std::uint64_t start_of(pid_t pid) {
     return parse_start(timely_reader().read({path_of("/proc", pid, "stat")}, line_max).front().text);
 }
 
+pid_t newest_pid() {
+    bool blind = false;
+    const auto line = read_short("/proc/loadavg", blind);
+    pid_t pid = 0;
+    std::from_chars(line.data() + (line.rfind(' ') + 1), line.data() + line.size(), pid);
+    return pid;
+}
+
 bool is_our_descendant(pid_t pid) {
     constexpr std::size_t text_max = 4096;
     constexpr int depth_max = 64;
@@ -401,7 +409,7 @@ std::optional<std::vector<process_info>> process_table::look() {
         if (brand_limits(limits).brand() == 0) continue;
         const std::string group(unified_group(read(process.pid, "cgroup")));
         // A package may have moved a process there. In a container, a stranger can be root.
-        const bool may_be_moved = is_filled_by_root(group) && !process.in_container &&
+        const bool may_be_moved = (is_filled_by_root(group) || is_scope_of_a_user(group)) && !process.in_container &&
                                   read(process.pid, "loginuid") == read(root_, "loginuid");
         if (!may_be_moved && is_of_a_stranger(process.pid, group, own_group, blind)) continue;
         origins[process.pid] = origin_of(group, own_group, limits);

@@ -49,6 +49,9 @@ private:
 // Returns 0 if there is no such process, or if it could not be read in time.
 [[nodiscard]] std::uint64_t start_of(pid_t pid);
 
+// Returns the pid that was given out last, or 0 if that can't be read.
+[[nodiscard]] pid_t newest_pid();
+
 // False also if the process is gone, or could not be read in time.
 [[nodiscard]] bool is_our_descendant(pid_t pid);
 

@@ -17,6 +17,7 @@ namespace {
 
 constexpr int looks_max = 2;
 constexpr int kills_enough = 25;
+constexpr int looks_after_signal = 3;  // the first of them may have begun before the signal
 
 // The processes that belong to a tree if the first one does: pairs of (first, other).
 using ties = std::multimap<pid_t, pid_t>;
@@ -138,6 +139,33 @@ void kill_groups(const std::vector<process_info>& all, const std::vector<process
     }
 }
 
+bool is_newer(pid_t pid, pid_t then, pid_t now) {
+    return then <= now ? then < pid && pid <= now : then < pid || pid <= now;
+}
+
+// A look takes time, so it misses children that were forked between it and the signal. They are no helpers.
+void ending_tree::sort_new_children() {
+    for (const auto& member : members_)
+        if (!spares_workers_ && late_workers_.contains({member.pid, member.name})) missed_.insert(member.pid);
+    if (looks_left_ == 0) return;
+    const auto newest = newest_pid();
+    for (const auto& member : members_) {
+        const auto parent = just_told_.find(member.parent);
+        if (parent == just_told_.end() || told_.contains(member.pid)) continue;
+        const auto& then = parent->second;
+        if (then.newest != 0 && newest != 0 && !is_newer(member.pid, then.newest, newest))
+            missed_.insert(member.pid);
+        else if (then.has_workers && member.name == then.name)
+            late_workers_.emplace(member.pid, member.name);
+    }
+    if (--looks_left_ == 0) just_told_.clear();
+}
+
+void ending_tree::stop_sparing_workers() {
+    spares_workers_ = false;
+    missed_some_ = missed_some_ || !late_workers_.empty();
+}
+
 // A server that was told to end may start programs to save its data. They are its own business while it lives.
 std::set<pid_t> ending_tree::helpers_of_told() const {
     std::set<pid_t> found;
@@ -145,6 +173,33 @@ std::set<pid_t> ending_tree::helpers_of_told() const {
         if (told_.contains(member.pid)) found.insert(member.pid);
     add_descendants(members_, found);
     return found;
+}
+
+void ending_tree::send(int signal) {
+    std::set<pid_t> parents;
+    std::set<std::pair<pid_t, std::string_view>> names_of_children;
+    for (const auto& member : members_) {
+        parents.insert(member.parent);
+        names_of_children.emplace(member.parent, member.name);
+    }
+    if (signal == SIGTERM) sort_new_children();
+    const auto helpers = signal == SIGTERM ? helpers_of_told() : std::set<pid_t>();
+    missed_some_ = false;
+    for (const auto& member : members_) {
+        // It ends with its child. Told to end, it would kill that child after 2 s, whatever time the halt allows.
+        if (signal != SIGKILL && is_su(member) && parents.contains(member.pid)) continue;
+        // SIGTERM once: some take a second one for impatience.
+        bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
+        if (!wanted || (helpers.contains(member.pid) && !missed_.contains(member.pid))) continue;
+        const auto newest = signal == SIGTERM ? newest_pid() : 0;
+        // A process that has made a session of its own since the look gets no signal. It is told at the next look.
+        const bool is_told = signal_process(member, signal);
+        (is_told ? told_ : missed_).insert(member.pid);
+        missed_some_ = missed_some_ || !is_told;
+        if (!is_told || signal != SIGTERM) continue;
+        just_told_[member.pid] = {newest, member.name, names_of_children.contains({member.pid, member.name})};
+        looks_left_ = looks_after_signal;
+    }
 }
 
 bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal) {
@@ -166,21 +221,7 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
             found != former.end() && found->second == other.session && !other.zombie)
             now.push_back(other);
     members_ = std::move(now);
-    std::set<pid_t> parents;
-    for (const auto& member : members_) parents.insert(member.parent);
-    auto helpers = signal == SIGTERM ? helpers_of_told() : std::set<pid_t>();
-    missed_some_ = false;
-    for (const auto& member : members_) {
-        // It ends with its child. Told to end, it would kill that child after 2 s, whatever time the halt allows.
-        if (signal != SIGKILL && is_su(member) && parents.contains(member.pid)) continue;
-        // SIGTERM once: some take a second one for impatience.
-        bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
-        if (!wanted || (helpers.contains(member.pid) && !missed_.contains(member.pid))) continue;
-        // A process that has made a session of its own since the look gets no signal. It is told at the next look.
-        const bool is_told = signal_process(member, signal);
-        (is_told ? told_ : missed_).insert(member.pid);
-        missed_some_ = missed_some_ || !is_told;
-    }
+    send(signal);
     if (signal == SIGKILL) kill_groups(all, members_);
     if (!members_.empty()) return false;
     // In the middle of an exec a process shows no environment: an orphan without any mark gets a

@@ -5,9 +5,11 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace mainstay::guard {
@@ -68,6 +70,9 @@ void add_descendants(const std::vector<process_info>& all, std::set<pid_t>& memb
 // of them at once. A group is killed only if it holds members alone, and if a child of ours keeps its number in use.
 void kill_groups(const std::vector<process_info>& all, const std::vector<process_info>& members);
 
+// True if `pid` was given out after `then` and not after `now`. Both are values of newest_pid(), which wraps around.
+[[nodiscard]] bool is_newer(pid_t pid, pid_t then, pid_t now);
+
 // A tree of processes that is being ended. The guard looks at it repeatedly until no member is left.
 class ending_tree {
 public:
@@ -75,17 +80,35 @@ public:
     bool is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal);
     // The last signal has not reached all members.
     [[nodiscard]] bool missed_some() const { return missed_some_; }
+    // The next look may show a member that has to get SIGTERM too.
+    [[nodiscard]] bool wants_another_look() const { return missed_some_ || looks_left_ > 0; }
     [[nodiscard]] const std::vector<process_info>& members() const { return members_; }
+    // A server with workers may fork one more before it acts on its SIGTERM, and then wait for it for ever. But that
+    // copy of the server may also be saving its data. So it is spared until this call; then the next look tells it.
+    void stop_sparing_workers();
 
 private:
+    // What was known of a member when it got its SIGTERM.
+    struct when_told {
+        pid_t newest = 0;  // the newest process of the machine; 0 = not known
+        std::string name;
+        bool has_workers = false;  // it had children with its own name
+    };
+
+    void sort_new_children();
     [[nodiscard]] std::set<pid_t> helpers_of_told() const;
+    void send(int signal);
 
     std::vector<process_info> members_;  // as of the last look
     std::set<pid_t> told_;               // members that got a signal
-    std::set<pid_t> missed_;             // members that a signal did not reach
-    bool missed_some_ = true;            // also before the first look
-    int kills_ = 0;                      // looks with SIGKILL
-    int looks_ = 0;                      // looks that found the tree empty, but unidentified orphans elsewhere
+    std::set<pid_t> missed_;             // members that a signal did not reach, or that were overlooked
+    std::map<pid_t, when_told> just_told_;
+    int looks_left_ = 0;                                    // for children of `just_told_`
+    std::set<std::pair<pid_t, std::string>> late_workers_;  // with their names, which an exec changes
+    bool spares_workers_ = true;
+    bool missed_some_ = true;  // also before the first look
+    int kills_ = 0;            // looks with SIGKILL
+    int looks_ = 0;            // looks that found the tree empty, but unidentified orphans elsewhere
 };
 
 }  // namespace mainstay::guard

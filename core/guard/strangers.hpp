@@ -21,6 +21,9 @@ namespace mainstay::guard {
 // True for a scope that root has named (`systemd-run --scope --unit`), and for a group outside of all units.
 [[nodiscard]] bool is_filled_by_root(std::string_view group);
 
+// True for a scope in a user's own systemd (`systemd-run --user --scope`).
+[[nodiscard]] bool is_scope_of_a_user(std::string_view group);
+
 // "c1" for the group ".../session-c1.scope". Empty if it is not the group of a session.
 [[nodiscard]] std::string session_of(std::string_view group);
 

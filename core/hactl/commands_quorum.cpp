@@ -198,12 +198,10 @@ exit_code node_fence(context& c) {
             lives = kind == "lived_on" || kind == "proof_broken" || (lives && kind != "node_fenced");
         }
         if (lives)
-            return refuse(c, "the fencing device said that " + node +
-                                 " is off, but it is still heard. Another machine "
-                                 "may have been switched off. If " +
-                                 node +
-                                 " has run packages, it ends them and may reset itself. Correct the device's address "
-                                 "or outlet: hactl edit");
+            return refuse(c, fmt::format("the fencing device said that {0} is off, but it is still heard. Another "
+                                         "machine may have been switched off. If {0} has run packages, it ends them "
+                                         "and may reset itself. Correct the device's address or outlet: hactl edit",
+                                         node));
         std::this_thread::sleep_for(100ms);  // pace: silence is no event
     }
     return show_result(c, fenced);

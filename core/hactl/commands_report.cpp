@@ -165,7 +165,7 @@ exit_code write_report(context& c) {
     if (is_there(path)) return refuse(c, path + " is there already: name a new file");
     // That method is for root only, as the logs are.
     if (auto open = ask_daemon(c, "plugins.list", json::object()); !open && open.error().code == exit_code::denied)
-        return report(c, open.error());
+        return report(c, {exit_code::denied, "a report is for root only, because it has the logs", {}});
     report_text text(c);
     text.collect();
     if (auto written = runtime::write_private_file(path, text.finished()); !written)

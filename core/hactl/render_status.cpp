@@ -328,7 +328,7 @@ std::string more_protection(const json& status, bool gaps) {
     auto untested = joined(member(member(status, "fencing"), "untested"), ", ");
     if (text_of(member(status, "fencing"), "state") == "verified" && !untested.empty())
         missing.push_back("a test of the fencing of " + untested + " (hactl node fence NODE)");
-    else if (is_set(member(status, "fencing"), "untimed"))
+    else if (text_of(member(status, "fencing"), "state") != "failed" && is_set(member(status, "fencing"), "untimed"))
         missing.emplace_back("a test of the fencing, for a faster failover (hactl node fence NODE)");
     if (gaps && std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
             const auto& devices = member(node, "stonith");

@@ -161,6 +161,7 @@ constexpr std::array kinds{
                "a part of a package does not say whether it works, or its restart has to wait"},
     event_kind{"resource_seen_again", severity::info, "a part that was in doubt, gone or missing is in order again"},
     event_kind{"processes_left", severity::warning, "processes were left when a package was down, and were ended"},
+    event_kind{"service_killed", severity::warning, "a service that was halted has ended by SIGKILL, not by itself"},
     event_kind{"service_replaced", severity::info, "a service or a script ends, and another one is to take its place"},
     event_kind{"address_not_added", severity::alarm,
                "an address could not be added to a running package, or a start waits for it: another machine has it"},

@@ -189,6 +189,7 @@ void machine_watch::look_at_programs_now() {
 
 bool machine_watch::look_for_move(const std::vector<std::string>& questions, program_files::handler done) {
     std::vector<std::string> packages;
+    packages.reserve(questions.size());
     for (const auto& text : questions) packages.push_back(text.substr(std::min(text.size(), node::move_prefix.size())));
     auto found = std::make_shared<texts_by_package>();
     auto read = [found, config = around_.core().state().config, places = places_, begun = packages_begun(),

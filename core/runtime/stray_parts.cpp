@@ -80,7 +80,7 @@ bool is_no_directory(const std::string& path) {
 
 // The directory of a bind mount, or an image. Empty if the source is something else, or may come with another mount.
 std::string local_source_of(const configuration& config, const package_config& package, const filesystem_config& item) {
-    const auto path = plain_path(item.name);
+    auto path = plain_path(item.name);
     if (!item.name.starts_with('/') || item.name.starts_with("//") || !item.server.empty() || lies_in(path, "/dev") ||
         !package.dependencies.empty() || is_behind_a_link(path))
         return {};
@@ -334,7 +334,7 @@ std::map<std::string, std::string> missing_plugins(const configuration& config, 
             found[item.package] =
                 "the plugin " + item.path + " is missing on " + node + (has_local ? ", also below /usr/local" : "");
         else if (auto why = plugin::file_problem(item.path); !why.empty())
-            found[item.package] = "the plugin " + item.path + " on " + node + ' ' + why;
+            found[item.package] = fmt::format("the plugin {} on {} {}", item.path, node, why);
     }
     return found;
 }

@@ -204,7 +204,8 @@ std::string bmc::explain(const kit::command_end& end) const {
     if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
     if (has_timed_out(end)) return silent("timed out");
     if (says(end, wrong_password))
-        return title() + " refuses the password of " + user + ". Correct " + node_.params.text("password_file");
+        return title() + " refuses the password of " + user + ". Correct it in the file " +
+               node_.params.text("password_file");
     if (says(end, wrong_user)) return title() + " has no user " + user + ". Correct the parameter user";
     if (says(end, "Set Session Privilege") || says(end, "failed: Insufficient privilege") || says(end, " role"))
         return title() + " does not give " + user + " the level " + node_.params.text("privilege") +

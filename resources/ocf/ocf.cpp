@@ -99,7 +99,7 @@ public:
         const auto limit = params_.duration("start_timeout");
         const auto end = run("start", limit == 0ms ? milliseconds(7 * 24h) : limit);
         if (!end.exited_with(success)) return {sdk::outcome::failed, words("start", end)};
-        const auto seen = status();
+        auto seen = status();
         if (seen.outcome == sdk::outcome::ok) return seen;
         return {sdk::outcome::failed, "its start has succeeded, but " + seen.text};
     }

@@ -49,7 +49,7 @@ class TwoNodesWithBmcs(MainstayCase):
         said = lab.run(lab.CLIENT, "sh", "-c", script).stdout
         self.assertIn("network      eth0", said)
         self.assertNotIn("virbr0", said)
-        self.assertIn(f"refuses the password of admin. Correct {place}/password.", said)
+        self.assertIn(f"refuses the password of admin. Correct it in the file {place}/password.", said)
         self.assertNotIn("ipmi.key", said)
 
     def test_a_hung_node_loses_its_power_before_its_package_moves(self):

@@ -267,6 +267,20 @@ class Service(MachinesCase):
         self.on("node2", "systemctl stop mainstay")
         self.refused("node2", "pgrep -xf 'sleep 5000'")
 
+    def test_servers_in_scopes_are_halted_after_an_upgrade_and_at_a_shutdown(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "useradd -m app; loginctl enable-linger app")
+        self.until("node1", "systemctl is-active user@$(id -u app) | grep -x active", "active")
+        self.machines.write("node1", "/root/a.conf", "package_name a\nnode_name node1\nservice_name s\n"
+                            "service_cmd /bin/su - app -c 'systemd-run --user --scope setsid -f sleep 5001'; "
+                            "sleep 9000\nservice_name t\nservice_cmd /usr/bin/systemd-run --scope sleep 5002\n")
+        self.on("node1", "hactl package add a.conf")
+        self.until("node1", "cat /proc/$(pgrep -xf 'sleep 5001')/cgroup", "/user@")
+        self.until("node1", "systemctl show -p Before 'run-*.scope'", "mainstay-resources.target")
+        self.on("node1", INSTALL)
+        self.on("node1", "hactl package halt a")
+        self.refused("node1", "pgrep -f '^[/a-z]*sleep 500[12]'")
+
     def test_a_server_below_runuser_has_the_time_of_its_halt(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/opt/slow",

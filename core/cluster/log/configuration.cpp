@@ -383,7 +383,8 @@ void apply(fold& at, const configure& body) {
 
 void describe(story& told, const configure&) {
     const auto& changes = told.outcome.changes;
-    told.say("configuration_applied", "configuration applied" + (changes.empty() ? "" : ": " + changes));
+    const char* head = told.outcome.refusal.empty() ? "configuration applied" : "a change of the configuration";
+    told.say("configuration_applied", head + (changes.empty() ? "" : ": " + changes));
 }
 
 // ---- feature_level ------------------------------------------------------------------------------

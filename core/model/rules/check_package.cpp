@@ -1,4 +1,6 @@
 // Rules for packages: where they may run, what they bring with them.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -125,8 +127,8 @@ void check_address_resource(const cluster_config& cluster, const package_config&
             if (!package.may_run_on(node.name) || !own || usual == nullptr || named.empty() || named == usual->name)
                 continue;
             const bool is_inside = contains(*own, subnet->network);
-            const auto words = "on " + named + ", " + to_string(*subnet) + " takes traffic for " + text +
-                               " away from " + usual->name + ". That may cut " + node.name + " off";
+            const auto words = fmt::format("on {}, {} takes traffic for {} away from {}. That may cut {} off", named,
+                                           to_string(*subnet), text, usual->name, node.name);
             if (named == "lo" && (is_inside || contains(*subnet, own->network)))
                 return add_error(found, resource.where, "resource_param", words,
                                  "another interface, or a subnet of this one address");

@@ -1,4 +1,6 @@
 // What is wrong with the programs, files, disks and addresses that the nodes have looked at.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <system_error>
 
@@ -102,8 +104,9 @@ void judge_interface(const cluster_config& cluster, const named_program& item, c
         if (const auto real = item.path + '/' + std::to_string(seen->error);
             seen->error != 0 && *written != item.path && *written != real)
             checking::add_warning(found, item.where, "heartbeat_ip",
-                                  node + " has " + real + " on " + seen->digest + ", and not " + *written +
-                                      ". The cluster takes its subnets from this line, so write the real prefix");
+                                  fmt::format("{} has {} on {}, and not {}. The cluster takes its subnets from this "
+                                              "line, so write the real prefix",
+                                              node, real, seen->digest, *written));
     }
 }
 

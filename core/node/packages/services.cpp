@@ -72,6 +72,16 @@ service_watch::terms terms_of(const situation& now, const held_part& held) {
             .awaits_repair = now.awaits_repair()};
 }
 
+// The halt succeeds all the same, but the server could not save its data. A time of 0 asks for this.
+void tell_of_kill(situation& now, const held_part& held, const process_exited& exit, effects& out) {
+    constexpr int by_sigkill = -9;
+    if (exit.code != by_sigkill || exit.timed_out || held.halt_timeout.count() == 0) return;
+    const auto text = name_of(held.what) + " has ended by SIGKILL, and may not have saved its data";
+    now.log_step(text, out);
+    now.tell("service_killed",
+             text + ". It gets service_halt_timeout to end, or less after a failure or without a quorum");
+}
+
 bool may_rest_on_a_restart(const situation& now) {
     return now.runs() && (now.rests_on_restarts || may_restart_a_resource(now.config));
 }
@@ -188,6 +198,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
             out.add(admin_done{admin, admin_result::failed, "service " + name + ' ' + survives});
         return failures_.push_back({name, survives, config.fail_fast});
     }
+    if (!own.halters.empty() || now.is_ending() || held.leaving) tell_of_kill(now, held, exit, out);
     if (!own.halters.empty()) {
         held.command.clear();
         for (auto admin : std::exchange(own.halters, {}))

@@ -458,7 +458,7 @@ private:
             out["next_is_unfit"] = true;
         if (!next && item.switching && !config.everywhere() && state_.node_list(config).size() > 1)
             out["no_standby"] = true;
-        out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
+        out["next"] = next && out["state"] != "detached" ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
         for (const auto& address : relocatable_addresses(state_.config.cluster, config))
             out["addresses"].push_back(address.address);

@@ -37,8 +37,9 @@ TEST_CASE("maintenance begins where the package runs, or where it is told to") {
     CHECK(has(refusal(lab.on()), "in maintenance already"));
     for (const auto& [name, item] : lab.state.packages)
         if (item.maintained)
-            CHECK(has(is_so_already(lab.state, package_maintenance{name, "", true, "", item.maintained->until}),
-                      "already"));
+            CHECK(
+                has(is_so_already(lab.state, cluster::package_maintenance{name, "", true, "", item.maintained->until}),
+                    "already"));
     maintenance_lab down;
     down.switch_off();
     CHECK(has(refusal(down.on()), "--node"));

@@ -106,6 +106,11 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     proc.place(80, "/system.slice/app.scope", no_login);
     proc.place(81, "/own", no_login);
     proc.place(82, "/system.slice/app.scope", "1000");
+    for (pid_t pid : {90, 91, 92}) proc.add(pid, 0, "");
+    const std::string of_user = "/user.slice/user-1000.slice/user@1000.service/app.slice/";
+    proc.place(90, of_user + "run-r1.scope", no_login);
+    proc.place(91, of_user + "run-r1.scope", "1000");
+    proc.place(92, of_user + "his.service", no_login);
     proc.add(31, 0, "");
     proc.place(31, "/user.slice/user-1000.slice/session-c3.scope", no_login);
     std::ofstream(proc.path() + "/c1") << "UID=104\nUSER=oracle\nREMOTE_USER=app\nSERVICE=su-l\n";
@@ -116,8 +121,8 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     auto all = table.look();
     REQUIRE(all);
     CHECK(of(*all, 20).brand == 77);
-    for (pid_t pid : {70, 80, 81}) CHECK(of(*all, pid).brand == 77);
-    for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63, 82}) CHECK(of(*all, pid).brand == 0);
+    for (pid_t pid : {70, 80, 81, 90}) CHECK(of(*all, pid).brand == 77);
+    for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63, 82, 91, 92}) CHECK(of(*all, pid).brand == 0);
 }
 
 TEST_CASE("a brand does not count in a session that systemd has killed and given up") {

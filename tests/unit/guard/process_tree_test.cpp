@@ -1,9 +1,12 @@
 #include <fcntl.h>
 #include <grp.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
+#include <array>
 #include <catch2/catch.hpp>
 #include <csignal>
+#include <fstream>
 #include <numeric>
 
 #include "guard/brand.hpp"
@@ -136,6 +139,110 @@ TEST_CASE("a process that has changed its session since the look is told at the 
     CHECK(tree.missed_some());
     CHECK_FALSE(tree.is_gone({*self}, {*self}, SIGCONT));
     CHECK_FALSE(tree.missed_some());
+}
+
+namespace {
+
+// A process that forks a child whenever it is asked to.
+class forking_server {
+public:
+    forking_server() {
+        REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends_.data()) == 0);
+        pid_ = ::fork();
+        REQUIRE(pid_ >= 0);
+        if (pid_ == 0) serve();
+        ::close(ends_[1]);
+        (void)answer();
+    }
+    ~forking_server() {
+        ::kill(-pid_, SIGKILL);
+        ::waitpid(pid_, nullptr, 0);
+        ::close(ends_[0]);
+    }
+    forking_server(const forking_server&) = delete;
+    forking_server& operator=(const forking_server&) = delete;
+
+    [[nodiscard]] pid_t fork_one() const {
+        REQUIRE(::write(ends_[0], "f", 1) == 1);
+        return answer();
+    }
+    [[nodiscard]] std::vector<process_info> look() const {
+        return members_of(process_table().look_at_states().value(), pid_, "");
+    }
+    void tell(ending_tree& tree) const {
+        const auto members = look();
+        CHECK_FALSE(tree.is_gone(members, members, SIGTERM));
+    }
+
+private:
+    [[nodiscard]] pid_t answer() const {
+        pid_t said = 0;
+        REQUIRE(::read(ends_[0], &said, sizeof said) == sizeof said);
+        return said;
+    }
+    // All block the signal, so it stays pending and can be seen at once.
+    [[noreturn]] void serve() const {
+        ::setsid();
+        sigset_t term;
+        sigemptyset(&term);
+        sigaddset(&term, SIGTERM);
+        ::sigprocmask(SIG_BLOCK, &term, nullptr);
+        ::close(ends_[0]);
+        char asked = 0;
+        for (pid_t child = -1; ::write(ends_[1], &child, sizeof child) > 0 && ::read(ends_[1], &asked, 1) == 1;)
+            if (child = ::fork(); child == 0) ::alarm(100), ::pause();
+        ::_exit(0);
+    }
+
+    std::array<int, 2> ends_{};
+    pid_t pid_ = 0;
+};
+
+bool has_got_sigterm(pid_t pid) {
+    std::ifstream status("/proc/" + std::to_string(pid) + "/status");
+    for (std::string word; status >> word;)
+        if (word == "ShdPnd:" && status >> word) return (std::stoull(word, nullptr, 16) >> (SIGTERM - 1U) & 1U) != 0;
+    return false;
+}
+
+}  // namespace
+
+TEST_CASE("a child that is forked between the look and the signal gets SIGTERM, and a later one does not") {
+    const forking_server server;
+    const auto seen = server.look();
+    const auto early = server.fork_one();
+    ending_tree tree;
+    CHECK_FALSE(tree.is_gone(seen, seen, SIGTERM));
+    const auto late = server.fork_one();
+    while (tree.wants_another_look()) server.tell(tree);
+    CHECK(has_got_sigterm(early));
+    tree.stop_sparing_workers();
+    server.tell(tree);
+    CHECK_FALSE(has_got_sigterm(late));
+}
+
+TEST_CASE("a worker that is forked just after the signal is spared only for a time") {
+    const forking_server server;
+    const auto worker = server.fork_one();
+    ending_tree tree;
+    server.tell(tree);
+    CHECK(has_got_sigterm(worker));
+    const auto late = server.fork_one();
+    while (tree.wants_another_look()) server.tell(tree);
+    CHECK_FALSE(has_got_sigterm(late));
+    const auto saver = server.fork_one();
+    tree.stop_sparing_workers();
+    while (tree.wants_another_look()) server.tell(tree);
+    CHECK(has_got_sigterm(late));
+    CHECK_FALSE(has_got_sigterm(saver));
+}
+
+TEST_CASE("pids wrap around") {
+    CHECK(is_newer(11, 10, 12));
+    CHECK_FALSE(is_newer(10, 10, 12));
+    CHECK_FALSE(is_newer(32'000, 10, 12));
+    CHECK(is_newer(301, 32'700, 305));
+    CHECK_FALSE(is_newer(32'699, 32'700, 305));
 }
 
 TEST_CASE("a process with thousands of groups is signalled, and its end is seen") {

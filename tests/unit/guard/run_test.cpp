@@ -320,6 +320,17 @@ TEST_CASE("a server behind a shell may start a program to save its data") {
     CHECK(code == "0");
 }
 
+TEST_CASE("a server that outlasts its time is told as killed, although its shell has ended at once") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    const auto request = g.run("(trap '' TERM; echo ready >" + g.path("told") + "; exec sleep 1000); true",
+                               {.package = "web", .ends_whole = true});
+    (void)told.read_line();
+    g.send(kill_process{request, duration{200'000}, true});
+    CHECK(g.expect<exited>().signal == SIGKILL);
+}
+
 TEST_CASE("a process that holds the lock of its output does not hold up the guard") {
     real_guard g;
     g.connect();

@@ -94,7 +94,7 @@ TEST_CASE("a service that is taken out is no failure, one that is added fails li
     config.services.push_back({.name = "late", .command = "/bin/late"});
     CHECK(lab.takes(config).empty());
     CHECK(lab.recorded() == words{"kill service:probe"});
-    CHECK(lab.ends("run service:probe", -9) == words{"run service:late"});
+    CHECK(lab.ends("run service:probe", -15) == words{"run service:late"});
     CHECK(lab.told() == "service_replaced: service probepackage_changed: service probe halted, service late started");
     CHECK(lab.ends("run service:late", 127) == words{"kill service:feed"});
     CHECK(lab.news() == words{"service_failed"});

@@ -16,7 +16,7 @@ TEST_CASE("halting is starting in reverse: services first, all at once, each wit
     CHECK(lab.processes.at("run halt_script").argv == words{"/halt", "stop"});
     CHECK(lab.processes.at("run halt_script").timeout == 30'000 * ms);
     CHECK(lab.go_on(lab.ends("run halt_script", 0)) == words{"stop disk", "stop nginx", "stop address"});
-    CHECK(lab.news() == words{"halted"});
+    CHECK(lab.told().starts_with("service_killed: service probe has ended by SIGKILL"));
     CHECK(lab.item.phase() == runner_phase::over);
 }
 

@@ -88,7 +88,7 @@ TEST_CASE("the halt script halts its services and is told when they are gone") {
     CHECK(lab.calls("run halt_script", script_verb::halt_service, "two") == words{"kill service:two"});
     CHECK(lab.graces.at(lab.open.at("run service:two")) == 3'000 * ms);
     CHECK(lab.told().empty());
-    CHECK(lab.ends("run service:two", -9).empty());
+    CHECK(lab.ends("run service:two", -15).empty());
     CHECK(lab.told() == "done: service two is halted");
     CHECK(lab.calls("run halt_script", script_verb::run_service, "two", "/bin/two").empty());
     CHECK(lab.told() == "refused: package web is halting");
