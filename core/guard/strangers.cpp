@@ -40,8 +40,7 @@ bool is_filled_by_root(std::string_view group) {
 }
 
 bool is_scope_of_a_user(std::string_view group) {
-    return group.starts_with("0::/user.slice/") && group.find("/user@") != std::string_view::npos &&
-           group.ends_with(".scope");
+    return group.find("/user@") != std::string_view::npos && group.ends_with(".scope");
 }
 
 std::string session_of(std::string_view group) {
