@@ -296,7 +296,7 @@ process::news process::step(std::int64_t now_us) {
     if (!tell_to_end(now_us)) return news::none;
     if (now_us >= half_time_us_) {
         half_time_us_ = never_us;
-        tree_.stop_sparing_workers();
+        tree_.stop_sparing();
     }
     if (ended_) {
         if (!is_over(now_us) && !gives_up(now_us)) return news::none;

@@ -301,9 +301,10 @@ std::uint64_t start_of(pid_t pid) {
 
 pid_t newest_pid() {
     bool blind = false;
-    const auto line = read_short("/proc/loadavg", blind);
+    // Not /proc/loadavg: in a container that may show the pids of the host.
+    const auto line = read_short("/proc/sys/kernel/ns_last_pid", blind);
     pid_t pid = 0;
-    std::from_chars(line.data() + (line.rfind(' ') + 1), line.data() + line.size(), pid);
+    std::from_chars(line.data(), line.data() + line.size(), pid);
     return pid;
 }
 

@@ -143,27 +143,33 @@ bool is_newer(pid_t pid, pid_t then, pid_t now) {
     return then <= now ? then < pid && pid <= now : then < pid || pid <= now;
 }
 
-// A look takes time, so it misses children that were forked between it and the signal. They are no helpers.
+// A look takes time, so it misses children that were forked between it and the first signal. They are no helpers. From
+// then on, any member may have heard of the halt from another one, even before its own signal.
 void ending_tree::sort_new_children() {
     for (const auto& member : members_)
-        if (!spares_workers_ && late_workers_.contains({member.pid, member.name})) missed_.insert(member.pid);
+        if (!spares_doubtful_ &&
+            (forked_meanwhile_.contains(member.pid) || late_workers_.contains({member.pid, member.name})))
+            missed_.insert(member.pid);
     if (looks_left_ == 0) return;
     const auto newest = newest_pid();
     for (const auto& member : members_) {
         const auto parent = just_told_.find(member.parent);
         if (parent == just_told_.end() || told_.contains(member.pid)) continue;
         const auto& then = parent->second;
-        if (then.newest != 0 && newest != 0 && !is_newer(member.pid, then.newest, newest))
+        auto is_before = [&](pid_t mark) { return mark != 0 && newest != 0 && !is_newer(member.pid, mark, newest); };
+        if (is_before(newest_at_first_))
             missed_.insert(member.pid);
+        else if (is_before(then.newest))
+            forked_meanwhile_.insert(member.pid);
         else if (then.has_workers && member.name == then.name)
             late_workers_.emplace(member.pid, member.name);
     }
     if (--looks_left_ == 0) just_told_.clear();
 }
 
-void ending_tree::stop_sparing_workers() {
-    spares_workers_ = false;
-    missed_some_ = missed_some_ || !late_workers_.empty();
+void ending_tree::stop_sparing() {
+    spares_doubtful_ = false;
+    missed_some_ = missed_some_ || !late_workers_.empty() || !forked_meanwhile_.empty();
 }
 
 // A server that was told to end may start programs to save its data. They are its own business while it lives.
@@ -192,6 +198,7 @@ void ending_tree::send(int signal) {
         bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
         if (!wanted || (helpers.contains(member.pid) && !missed_.contains(member.pid))) continue;
         const auto newest = signal == SIGTERM ? newest_pid() : 0;
+        if (told_.empty()) newest_at_first_ = newest;
         // A process that has made a session of its own since the look gets no signal. It is told at the next look.
         const bool is_told = signal_process(member, signal);
         (is_told ? told_ : missed_).insert(member.pid);

@@ -83,9 +83,9 @@ public:
     // The next look may show a member that has to get SIGTERM too.
     [[nodiscard]] bool wants_another_look() const { return missed_some_ || looks_left_ > 0; }
     [[nodiscard]] const std::vector<process_info>& members() const { return members_; }
-    // A server with workers may fork one more before it acts on its SIGTERM, and then wait for it for ever. But that
-    // copy of the server may also be saving its data. So it is spared until this call; then the next look tells it.
-    void stop_sparing_workers();
+    // A child that is forked around its parent's SIGTERM may be saving data, or may be a worker for which the parent
+    // would wait for ever. It is spared until this call; then the next look tells it.
+    void stop_sparing();
 
 private:
     // What was known of a member when it got its SIGTERM.
@@ -104,8 +104,10 @@ private:
     std::set<pid_t> missed_;             // members that a signal did not reach, or that were overlooked
     std::map<pid_t, when_told> just_told_;
     int looks_left_ = 0;                                    // for children of `just_told_`
+    pid_t newest_at_first_ = 0;                             // before the first signal
+    std::set<pid_t> forked_meanwhile_;                      // between that and the signal to their parent
     std::set<std::pair<pid_t, std::string>> late_workers_;  // with their names, which an exec changes
-    bool spares_workers_ = true;
+    bool spares_doubtful_ = true;
     bool missed_some_ = true;  // also before the first look
     int kills_ = 0;            // looks with SIGKILL
     int looks_ = 0;            // looks that found the tree empty, but unidentified orphans elsewhere

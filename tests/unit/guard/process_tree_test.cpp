@@ -216,7 +216,7 @@ TEST_CASE("a child that is forked between the look and the signal gets SIGTERM, 
     const auto late = server.fork_one();
     while (tree.wants_another_look()) server.tell(tree);
     CHECK(has_got_sigterm(early));
-    tree.stop_sparing_workers();
+    tree.stop_sparing();
     server.tell(tree);
     CHECK_FALSE(has_got_sigterm(late));
 }
@@ -231,10 +231,25 @@ TEST_CASE("a worker that is forked just after the signal is spared only for a ti
     while (tree.wants_another_look()) server.tell(tree);
     CHECK_FALSE(has_got_sigterm(late));
     const auto saver = server.fork_one();
-    tree.stop_sparing_workers();
+    tree.stop_sparing();
     while (tree.wants_another_look()) server.tell(tree);
     CHECK(has_got_sigterm(late));
     CHECK_FALSE(has_got_sigterm(saver));
+}
+
+TEST_CASE("a child that is forked after the signal to another member may be saving data") {
+    const forking_server master;
+    const forking_server worker;
+    ending_tree tree;
+    master.tell(tree);
+    const auto seen = worker.look();
+    const auto saver = worker.fork_one();
+    CHECK_FALSE(tree.is_gone(seen, seen, SIGTERM));
+    while (tree.wants_another_look()) worker.tell(tree);
+    CHECK_FALSE(has_got_sigterm(saver));
+    tree.stop_sparing();
+    while (tree.wants_another_look()) worker.tell(tree);
+    CHECK(has_got_sigterm(saver));
 }
 
 TEST_CASE("pids wrap around") {
