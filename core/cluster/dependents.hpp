@@ -20,6 +20,16 @@ namespace mainstay::cluster {
     return all;
 }
 
+// The packages in maintenance that `package` needs. They have to leave maintenance before it can.
+[[nodiscard]] inline std::vector<std::string> needed_in_maintenance(const state& now, const std::string& package) {
+    std::vector<std::string> all;
+    for (const auto& link : now.find_package(package)->dependencies)
+        if (const auto needed = now.packages.find(link.package);
+            link.up && needed != now.packages.end() && needed->second.maintained)
+            all.push_back(link.package);
+    return all;
+}
+
 // The other failover packages that a move of `package` can reach: they need a moved one, or are taken along by it.
 [[nodiscard]] inline std::set<std::string> tied_packages(const state& now, const std::string& package) {
     std::multimap<std::string, std::string> ties;

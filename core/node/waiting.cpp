@@ -118,19 +118,19 @@ std::string waits_for_voters(const view& now, time_point since, const std::set<s
                " has seen more of the cluster than this node: hactl status there says what it waits for";
     }
     if (missing.empty()) return text;
-    if (set.voters.size() == 1)
-        return text +
-               ". It has the only vote, so nothing goes on without it. If it is gone for good, see \"The machine that "
-               "was stopped last does not come back\" in the manual";
     // The others do not answer a node that is not in their configuration, so nobody can tell it that it was taken out.
-    bool alone = here <= 1 && now.at - since > 10 * now.times.member_timeout;
-    if (alone && may_be_off)
+    const bool alone = here <= 1 && may_be_off && now.at - since > 10 * now.times.member_timeout;
+    const std::string taken_out =
+        "If hactl status there does not list this node any more, it was taken out: hactl node reset";
+    if (set.voters.size() == 1)
+        return text + ". It has the only vote, so nothing goes on without it. " + (alone ? taken_out + ". " : "") +
+               "If " + missing +
+               " is gone for good, see \"The machine that was stopped last does not come back\" in the manual";
+    if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "
             "(UDP " +
-            std::to_string(now.state.config.cluster.heartbeat_port) +
-            ")? If hactl status there does not list this node any more, it was taken out: "
-            "hactl node reset";
+            std::to_string(now.state.config.cluster.heartbeat_port) + ")? " + taken_out;
     return text;
 }
 

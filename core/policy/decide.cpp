@@ -135,6 +135,17 @@ private:
         }
     }
 
+    // Both were given the same time, perhaps by two commands some seconds apart. The needed package has to leave first.
+    [[nodiscard]] bool follows_a_needed_one(const subject& item) const {
+        constexpr std::int64_t close_us = 60'000'000;
+        const auto needed = cluster::needed_in_maintenance(state_, item.name());
+        return std::any_of(needed.begin(), needed.end(), [&](const auto& name) {
+            const auto& until = state_.packages.at(name).maintained->until;
+            return until && until->us - close_us <= seen_.wall.us &&
+                   !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::maintenance_overdue, name));
+        });
+    }
+
     // Ends maintenance when --until has passed. If the package can't leave maintenance, an alarm says why. Somebody
     // is probably still at work then, and a trial start of theirs must not end the maintenance.
     void end_maintenance(const subject& item) {
@@ -142,6 +153,7 @@ private:
         if (left.count() > 0) return at(seen_.now + left);
         if (item.now->phase == package_phase::starting || item.now->phase == package_phase::halting) return;
         if (state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::maintenance_overdue, item.name()))) return;
+        if (item.now->phase == package_phase::running && follows_a_needed_one(item)) return;
         if (item.now->phase == package_phase::running && state_.may_host(item.now->owner)) {
             if (!item.now->maintained->look || seen_.looked_too_early.contains(item.name()))
                 return add(cluster::parts_look{item.name(), {}});

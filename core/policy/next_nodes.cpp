@@ -174,10 +174,11 @@ node_id target_of(const cluster::state& state, const cluster::package_move& move
 }
 
 // A halt turns switching off, and a start leaves it off.
-std::string way_to_force(const std::string& package, const std::string& node) {
+std::string way_to_force(const cluster::state& state, const std::string& package, node_id node) {
+    const bool is_needed = !state.active_dependents(package).empty();
     return fmt::format(
-        "To try it all the same: hactl package halt {0}; hactl package start {0} {1}; hactl package enable {0}",
-        package, node);
+        "To try it all the same{2}: hactl package halt {0}; hactl package start {0} {1}; hactl package enable {0}",
+        package, state.node_name(node), is_needed ? ", halt the packages that need it, and then" : "");
 }
 
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
@@ -193,7 +194,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
                " does not confirm the log, so the package would not start there: see hactl status";
     if (auto awaited = node && node != owner ? awaited_resource(state, move.package, node) : ""; !awaited.empty())
         return "the start on " + state.node_name(node) + " would wait: " + awaited + ". " +
-               way_to_force(move.package, state.node_name(node));
+               way_to_force(state, move.package, node);
     if (auto copy = copy_of_service_on(state, move.package, node); node != owner && !copy.empty()) return copy;
     if (auto inner = against_ending_inner_mount(state, move.package); node != owner && !inner.empty()) return inner;
     if (auto wait = node && node != owner ? against_unready_need(state, move.package, node) : ""; !wait.empty())
@@ -209,7 +210,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". That is from its last look, and it looks again every 5 s. " +
-           way_to_force(move.package, state.node_name(node));
+           way_to_force(state, move.package, node);
 }
 
 std::string against_moving(const cluster::state& state, const cluster::package_move& move) {

@@ -1,6 +1,7 @@
 // Maintenance: failures of a package are ignored (SG 7.2).
 #include <algorithm>
 
+#include "cluster/dependents.hpp"
 #include "cluster/log/fold.hpp"
 #include "model/partial_start.hpp"
 
@@ -75,6 +76,9 @@ void apply(fold& at, const package_maintenance& body) {
         if (wrong.starts_with("service ") && wrong.ends_with(" has ended"))
             return at.refuse("package " + name + " can't leave maintenance: " + wrong + "; hactl package halt " + name +
                              ", then hactl package start. Stop a copy that you have started by hand");
+        if (const auto needed = needed_in_maintenance(at.state, name); !wrong.empty() && !needed.empty())
+            return at.refuse("package " + name + " can't leave maintenance: " + wrong +
+                             "; first hactl package maintenance off " + needed.front());
         if (!wrong.empty())
             return at.refuse("package " + name + " can't leave maintenance: " + wrong +
                              "; repair it, or hactl package halt " + name + " first");

@@ -152,6 +152,32 @@ TEST_CASE("an end of maintenance is kept, unless something is wrong") {
     CHECK_FALSE(lab.state.alarms.contains("web maintenance_overdue"));
 }
 
+TEST_CASE("a package leaves maintenance at its time after the one that it needs") {
+    policy_lab lab(configuration_text() +
+                   "package_name app\n node_name n1\n dependency_name d\n dependency_condition web = UP\n");
+    const auto web_is_later_by = GENERATE(0, 2, 3600);
+    const auto until = wall_time{lab.view.wall.us + 5'000'000};
+    const auto end_of_web = wall_time{until.us + web_is_later_by * 1'000'000LL};
+    for (const char* name : {"web", "app"}) lab.run(name, n1);
+    for (const char* name : {"app", "web"}) REQUIRE(lab.say(cluster::package_switching{name, "", false}).accepted);
+    REQUIRE(lab.say(cluster::package_maintenance{"app", "", true, "", until}, "alice@n1").accepted);
+    REQUIRE(lab.say(cluster::package_maintenance{"web", "", true, "", end_of_web}, "alice@n1").accepted);
+    CHECK_THAT(lab.say(cluster::package_maintenance{"app", "", false, "", {}}).refusal,
+               Catch::EndsWith("first hactl package maintenance off web"));
+    for (const auto now : {until, end_of_web, end_of_web}) {
+        lab.view.wall = now;
+        for (const auto& look : lab.all<cluster::parts_look>()) {
+            lab.say(look);
+            lab.say(cluster::parts_look{look.package, lab.state.applied});
+        }
+        for (const auto& alarm : lab.all<cluster::cluster_event>()) lab.say(alarm);
+        for (const auto& end : lab.all<cluster::package_maintenance>()) lab.say(end);
+    }
+    CHECK_FALSE(lab.package("web").maintained);
+    CHECK(lab.package("app").maintained.has_value() == (web_is_later_by == 3600));
+    CHECK(lab.state.alarms.contains("app maintenance_overdue") == (web_is_later_by == 3600));
+}
+
 TEST_CASE("the alarm about a package that is down is raised once, whatever a user's reason says") {
     needy_lab lab;
     auto reason = GENERATE("nothing proves yet that n1 is dead", "package web is on n1, which is lost: ");
