@@ -11,7 +11,9 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <future>
 #include <nlohmann/json.hpp>
+#include <thread>
 #include <utility>
 
 namespace mainstay::hactl {
@@ -29,7 +31,7 @@ tl::unexpected<call_error> stop(exit_code code, std::string message) {
 
 // Why it may not run: that it was stopped, or the last error that it has written down, unless it came up or went on
 // after that.
-std::string last_error() {
+std::string read_last_error() {
     constexpr std::streamoff looked_at = 32'768;
     constexpr int last_words = 5;
     std::ifstream log("/var/log/mainstay/mainstayd.log", std::ios::binary);
@@ -50,6 +52,20 @@ std::string last_error() {
         if (line.find(" info: mainstayd on ") != std::string::npos) found.clear();
     }
     return found;
+}
+
+// The log may be on a disk that hangs. Scripts and monitoring wait for the answer, so it then goes without.
+std::string last_error() {
+    std::packaged_task<std::string()> read(read_last_error);
+    auto found = read.get_future();
+    try {
+        std::thread reader(std::move(read));
+        const bool has_come = found.wait_for(std::chrono::seconds(2)) == std::future_status::ready;
+        has_come ? reader.join() : reader.detach();
+        return has_come ? found.get() : "\n/var/log/mainstay/mainstayd.log may say why, but its disk does not answer";
+    } catch (const std::system_error&) {
+        return {};  // no thread could be started
+    }
 }
 
 std::int64_t monotonic_ms() {

@@ -281,6 +281,12 @@ class Service(MachinesCase):
         self.on("node1", "hactl package halt a")
         self.refused("node1", "pgrep -f '^[/a-z]*sleep 500[12]'")
 
+    def test_a_log_that_hangs_holds_up_neither_a_reload_nor_the_monitoring(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "cd /var/log/mainstay; rm mainstayd.log; mkfifo mainstayd.log; systemctl reload mainstay")
+        self.on("node2", "systemctl stop mainstay")
+        self.assertIn("exit 3", self.on("node2", "timeout 60 hactl status --check || echo exit $?"))
+
     def test_a_server_below_runuser_has_the_time_of_its_halt(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/opt/slow",
