@@ -29,12 +29,22 @@ bool is_of_somebody_else(std::string_view group, std::string_view own, bool othe
     return true;
 }
 
+namespace {
+
+// logind numbers its sessions "3" or "c3".
+bool is_number_of_a_session(std::string_view id) {
+    if (id.starts_with('c')) id.remove_prefix(1);
+    return !id.empty() && id.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+}  // namespace
+
 bool is_filled_by_root(std::string_view group) {
     for (auto rest = group; rest.find('/') != std::string_view::npos;) {
         rest.remove_prefix(rest.find('/') + 1);
         const auto name = rest.substr(0, rest.find('/'));
-        if (name.ends_with(".service") || name.starts_with("user")) return false;
-        if (name.ends_with(".scope")) return name == rest && !name.starts_with("session-");
+        if (name.ends_with(".service")) return false;
+        if (name.ends_with(".scope")) return !is_number_of_a_session(session_of(name));
     }
     return !group.empty();
 }

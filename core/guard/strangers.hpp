@@ -18,7 +18,8 @@ namespace mainstay::guard {
 // `systemd-run --scope`. Any other group, and one that can't be read, is somebody else's.
 [[nodiscard]] bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login);
 
-// True for a scope that root has named (`systemd-run --scope --unit`), and for a group outside of all units.
+// True for a scope that root has named (`systemd-run --scope --unit`), for the groups below it, and for a group
+// outside of all units.
 [[nodiscard]] bool is_filled_by_root(std::string_view group);
 
 // True for a scope in a user's own systemd (`systemd-run --user --scope`).

@@ -102,7 +102,12 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     proc.place(30, "/user.slice/user-1000.slice/session-c2.scope", "1000");
     proc.place(40, "/system.slice/docker-1f.scope", no_login);  // and the group of 50 can't be read
     std::ofstream(proc.path() + "/40/status", std::ios::app) << "NSpid:\t40\t1\n";
-    for (pid_t pid : {80, 81, 82}) proc.add(pid, 0, "");
+    std::ofstream(proc.path() + "/61/status", std::ios::app) << "NSpid:\t61\t2\n";
+    for (pid_t pid : {80, 81, 82, 83, 84, 85, 86}) proc.add(pid, 0, "");
+    proc.place(83, "/system.slice/userdb.scope", no_login);
+    proc.place(84, "/system.slice/session-store.scope", no_login);
+    proc.place(85, "/user.slice/user-app.slice/db.scope", no_login);
+    proc.place(86, "/system.slice/db.scope/workers", no_login);
     proc.place(80, "/system.slice/app.scope", no_login);
     proc.place(81, "/own", no_login);
     proc.place(82, "/system.slice/app.scope", "1000");
@@ -121,7 +126,7 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     auto all = table.look();
     REQUIRE(all);
     CHECK(of(*all, 20).brand == 77);
-    for (pid_t pid : {70, 80, 81, 90}) CHECK(of(*all, pid).brand == 77);
+    for (pid_t pid : {70, 80, 81, 83, 84, 85, 86, 90}) CHECK(of(*all, pid).brand == 77);
     for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63, 82, 91, 92}) CHECK(of(*all, pid).brand == 0);
 }
 
