@@ -201,7 +201,8 @@ void check_scripted(const package_config& package, const service_config& service
 
 // Variables, exec or cd may stand before the path.
 bool starts_with_absolute_path(const std::string& command) {
-    const auto all = simple_commands_of(command);
+    // A command inside of a word would come first in the list.
+    const auto all = simple_commands_of(command.substr(0, std::min(command.find("$("), command.find('`'))));
     if (all.empty()) return false;
     const auto& words = all.front().words;
     const auto path = std::find_if(words.begin(), words.end(), [](const std::string& word) {
