@@ -273,13 +273,16 @@ class Service(MachinesCase):
         self.until("node1", "systemctl is-active user@$(id -u app) | grep -x active", "active")
         self.machines.write("node1", "/root/a.conf", "package_name a\nnode_name node1\nservice_name s\n"
                             "service_cmd /bin/su - app -c 'systemd-run --user --scope setsid -f sleep 5001'; "
-                            "sleep 9000\nservice_name t\nservice_cmd /usr/bin/systemd-run --scope sleep 5002\n")
+                            "sleep 9000\nservice_name t\nservice_cmd /usr/bin/systemd-run --scope sleep 5002\n"
+                            "service_name u\n"
+                            "service_cmd /bin/systemd-run --scope --unit userdb setsid -f sleep 5003; sleep 9000\n")
         self.on("node1", "hactl package add a.conf")
         self.until("node1", "cat /proc/$(pgrep -xf 'sleep 5001')/cgroup", "/user@")
         self.until("node1", "systemctl show -p Before 'run-*.scope'", "mainstay-resources.target")
+        self.until("node1", "cat /proc/$(pgrep -xf 'sleep 5003')/cgroup", "userdb")
         self.on("node1", INSTALL)
         self.on("node1", "hactl package halt a")
-        self.refused("node1", "pgrep -f '^[/a-z]*sleep 500[12]'")
+        self.refused("node1", "pgrep -f '^[/a-z]*sleep 500[123]'")
 
     def test_a_log_that_hangs_holds_up_neither_a_reload_nor_the_monitoring(self):
         self.form_as_the_readme_says()
