@@ -23,7 +23,9 @@ namespace mainstay::cluster {
 // The packages in maintenance that `package` needs. They have to leave maintenance before it can.
 [[nodiscard]] inline std::vector<std::string> needed_in_maintenance(const state& now, const std::string& package) {
     std::vector<std::string> all;
-    for (const auto& link : now.find_package(package)->dependencies)
+    const auto* config = now.find_package(package);
+    if (config == nullptr) return all;
+    for (const auto& link : config->dependencies)
         if (const auto needed = now.packages.find(link.package);
             link.up && needed != now.packages.end() && needed->second.maintained)
             all.push_back(link.package);

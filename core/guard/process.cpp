@@ -244,7 +244,7 @@ bool process::is_over(std::int64_t now_us) {
     bool kill = phase_ != phase::ending || ends_call_ || now_us >= kill_at_us_;
     // A shell may have begun its command just after everybody was told to end.
     if (tree_is_gone(kill ? SIGKILL : whole_tree_ ? SIGTERM : 0)) return true;
-    // The first process may have been only a shell. What counts is that the service did not end in its time.
+    // A shell ends at once, but its server may need SIGKILL. We report that kill, because data may be lost.
     if (kill && phase_ == phase::ending && what_.ends_whole) was_too_slow_ = true;
     if (kill) {
         phase_ = phase::killing;

@@ -156,7 +156,7 @@ void ending_tree::sort_new_children() {
         const auto parent = just_told_.find(member.parent);
         if (parent == just_told_.end() || told_.contains(member.pid)) continue;
         const auto& then = parent->second;
-        auto is_before = [&](pid_t mark) { return mark != 0 && newest != 0 && !is_newer(member.pid, mark, newest); };
+        auto is_before = [&](pid_t last) { return last != 0 && newest != 0 && !is_newer(member.pid, last, newest); };
         if (is_before(newest_at_first_))
             missed_.insert(member.pid);
         else if (is_before(then.newest))

@@ -54,7 +54,7 @@ std::string read_last_error() {
     return found;
 }
 
-// The log may be on a disk that hangs. Scripts and monitoring wait for the answer, so it then goes without.
+// The log may be on a disk that hangs. Scripts and monitoring wait for hactl, so it waits only 2 s for the log.
 std::string last_error() {
     std::packaged_task<std::string()> read(read_last_error);
     auto found = read.get_future();

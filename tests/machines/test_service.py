@@ -267,7 +267,7 @@ class Service(MachinesCase):
         self.on("node2", "systemctl stop mainstay")
         self.refused("node2", "pgrep -xf 'sleep 5000'")
 
-    def test_servers_in_scopes_are_halted_after_an_upgrade_and_at_a_shutdown(self):
+    def test_servers_in_scopes_are_ordered_for_a_shutdown_and_halted_after_an_upgrade(self):
         self.form_as_the_readme_says()
         self.on("node1", "useradd -m app; loginctl enable-linger app")
         self.until("node1", "systemctl is-active user@$(id -u app) | grep -x active", "active")

@@ -72,7 +72,7 @@ service_watch::terms terms_of(const situation& now, const held_part& held) {
             .awaits_repair = now.awaits_repair()};
 }
 
-// The halt succeeds all the same, but the server could not save its data. A time of 0 asks for this.
+// A killed server may have lost data, so the history warns. With service_halt_timeout 0 the kill is wanted.
 void tell_of_kill(situation& now, const held_part& held, const process_exited& exit, effects& out) {
     constexpr int by_sigkill = -9;
     if (exit.code != by_sigkill || exit.timed_out || held.halt_timeout.count() == 0) return;
