@@ -23,6 +23,15 @@ constexpr std::int64_t deaf_grace_us = 2 * second_us;
 constexpr std::size_t messages_per_turn = 65536;
 constexpr std::int64_t backlog_per_turn_us = 10'000;
 
+// Returns the signal that had stopped this child, or 0.
+int continue_if_stopped(pid_t child) {
+    siginfo_t info{};
+    if (child <= 0 || ::waitid(P_PID, static_cast<id_t>(child), &info, WSTOPPED | WNOHANG) != 0 || info.si_pid == 0)
+        return 0;
+    ::kill(child, SIGCONT);
+    return info.si_status;
+}
+
 // Hundreds of starts take seconds. If these messages waited behind them, a healthy node would reset itself.
 bool is_urgent(const to_guard& message) {
     return std::holds_alternative<daemon_hello>(message) || std::holds_alternative<set_lease>(message) ||
@@ -185,11 +194,15 @@ void guard::handle(const got_exit& message) { unacknowledged_.erase(message.requ
 // Nobody stops a daemon by a signal on purpose and wants the machine to be fenced for it.
 void guard::continue_daemon() {
     if (!daemon_.running || !ending_.empty()) return;
-    siginfo_t info{};
-    auto pid = daemon_.running->pid();
-    if (::waitid(P_PID, static_cast<id_t>(pid), &info, WSTOPPED | WNOHANG) != 0 || info.si_pid == 0) return;
-    ::kill(pid, SIGCONT);
-    log("mainstayd was stopped by signal " + std::to_string(info.si_status) + "; it goes on");
+    if (const int signal = continue_if_stopped(daemon_.running->pid()); signal != 0)
+        log("mainstayd was stopped by signal " + std::to_string(signal) + "; it goes on");
+}
+
+// A stopped plugin host would make the next halt or fence wait for its whole time limit, and then fail.
+void guard::continue_plugins() {
+    for (const auto& [request, process] : processes_)
+        if (process->what().label.starts_with("plugin:") && continue_if_stopped(process->pid()) != 0)
+            log(process->what().label + " was stopped by a signal; it goes on");
 }
 
 }  // namespace mainstay::guard

@@ -372,6 +372,7 @@ void guard::read_signals() {
             collect_soon();
             child_changed_ = true;
             continue_daemon();
+            continue_plugins();
         } else if (const auto* sender = sent_by(static_cast<pid_t>(info.ssi_pid)); sender != nullptr) {
             // To end one's supervisor is a habit of scripts; here that is the node.
             log("a process of package " + sender->what().package + " (" + sender->what().label + ") has sent signal " +

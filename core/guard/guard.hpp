@@ -113,6 +113,7 @@ private:
     void sweep_later(const process& check);
     void sweep();
     void continue_daemon();
+    void continue_plugins();
 
     [[nodiscard]] bool lease_has_ended() const;
     // Says whether the node may live at this very moment. Only then is the watchdog fed.

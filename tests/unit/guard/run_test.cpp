@@ -493,3 +493,10 @@ TEST_CASE("the answer of a check counts although a process with its mark survive
     CHECK_FALSE(end.timed_out);
     ::ptrace(PTRACE_DETACH, held, nullptr, nullptr);
 }
+
+TEST_CASE("a plugin host that a signal has stopped goes on") {
+    real_guard g;
+    g.connect();
+    g.run("kill -STOP $$; echo on", {.label = "plugin:strip"});
+    CHECK(g.expect<exited>().tail == "on\n");
+}
