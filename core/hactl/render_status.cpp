@@ -386,7 +386,8 @@ std::string render_status(const json& status, const console& to) {
         alarms +=
             text_of(alarm, "text", "-") + (since ? " (for " + age_text(now - *since) + ")" : std::string()) + '\n';
     }
-    return each_error_once(alarms.empty() ? out : out + '\n' + alarms, status);
+    // An alarm keeps its cause, because people read or copy that line alone.
+    return each_error_once(std::move(out), status) + (alarms.empty() ? "" : '\n' + alarms);
 }
 
 }  // namespace mainstay::hactl

@@ -147,7 +147,7 @@ std::string bmc::warning() const {
     const bool only_reads = notes_.is_unsigned(account());
     if (!only_reads && opens_unsigned_ != true) return {};
     return title() + " accepts unsigned sessions" + (only_reads ? ", so probes only read" : "") +
-           ". plugins.md says how to forbid them";
+           ". /usr/share/doc/mainstay/docs/reference/plugins.md says how to forbid them";
 }
 
 bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {

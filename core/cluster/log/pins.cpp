@@ -80,7 +80,7 @@ verdict done(const waiting& now, const package_pin& asked) {
     auto text = "package " + asked.package + " is pinned to " + asked.node;
     bool elsewhere = found != now.state.packages.end() && found->second.active() &&
                      found->second.owner != now.state.find_node(asked.node);
-    if (!elsewhere) return verdict::done(text);
+    if (!elsewhere) return verdict::done(text + ", so it does not fail over to another node");
     if (found->second.phase == package_phase::halt_failed)
         return verdict::done(text + "; it has failed to halt on " + now.state.node_name(found->second.owner) +
                              ", and starts nowhere until hactl package halt " + asked.package + " succeeds");
