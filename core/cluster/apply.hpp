@@ -19,6 +19,7 @@ struct applied {
     std::vector<std::string> packages;  // whose state may have changed
     bool configuration_changed = false;
     std::string changes;            // of the configuration, in one line
+    std::string distrust;           // why that change stops the use of a fencing device; or empty
     bool begins_a_trial = false;    // a running package gets a part or a check that may fail
     bool links_changed = false;     // former heartbeat links are not used any more
     bool watchdog_changed = false;  // a boot entry changes the watchdog of a known life

@@ -270,6 +270,14 @@ std::string actor_with_device(const std::string& actor, const std::string& devic
     return std::string(actor).append(with_device).append(device);
 }
 
+std::string device_asked_for(const fence_request& request) {
+    const auto at = request.reason.find(with_device);
+    if (at == std::string::npos) return {};
+    auto name = request.reason.substr(at + with_device.size());
+    if (is_blind(request)) name.erase(name.size() - not_heard.size());
+    return name;
+}
+
 std::vector<std::vector<const stonith_device*>> levels_to_use(const state& now, node_id target) {
     auto levels = fence_levels(now.config.cluster, now.node_name(target));
     auto node = now.nodes.find(target);
@@ -282,11 +290,13 @@ std::vector<std::vector<const stonith_device*>> levels_to_use(const state& now, 
     return levels;
 }
 
-std::string reason_of_asked_fence(const std::string& asker, bool is_test) {
-    return std::string(asked_for).append(asker).append(is_test ? "" : not_heard);
+std::string reason_of_asked_fence(const std::string& asker, bool tests) {
+    return std::string(asked_for).append(asker).append(tests ? "" : not_heard);
 }
 
 bool is_blind(const fence_request& request) { return request.reason.ends_with(not_heard); }
+
+bool is_test(const fence_request& request) { return request.reason.starts_with(asked_for) && !is_blind(request); }
 
 bool failed_by_executor(const state& now, node_id target) {
     auto fence = now.fences.find(target);
@@ -320,6 +330,11 @@ std::string failed_test_text(const std::string& device, const std::string& node)
         device, node);
 }
 
+cluster_event failed_test_report(node_id self, const std::string& device, const std::string& node,
+                                 const std::string& said) {
+    return {self, "", failed_test_event, "warning", {{"target", node}, {"device", device}, {"said", said}}};
+}
+
 void keep_failed_tests(state& now, node_id target) {
     // If the node was silent before, its BMC may have lost the power with it.
     auto last = now.fences.find(target);
@@ -350,10 +365,8 @@ bool has_failed_its_test(const state& now, const std::string& device, node_id ta
 
 std::string overtaken_device(const state& now, node_id target) {
     const auto* fence = confirmed_fence(now, target);
-    const auto at = fence == nullptr ? std::string::npos : fence->request.reason.find(with_device);
-    if (at == std::string::npos) return {};
-    auto name = fence->request.reason.substr(at + with_device.size());
-    if (is_blind(fence->request)) name.erase(name.size() - not_heard.size());
+    if (fence == nullptr) return {};
+    auto name = device_asked_for(fence->request);
     return names_device(fence->result, name) ? "" : name;
 }
 
@@ -421,8 +434,8 @@ node_id fence_test_of(const state& now, node_id executor) {
     for (const auto& [target, fence] : now.fences) {
         const auto& request = fence.request;
         // off_times names the newest request against a node that was up.
-        bool is_test = !fence.done && request.id == now.off_times.request && request.reason.starts_with(asked_for);
-        if (is_test && request.executor == executor && request.executor_boot == life->second.boot) return target;
+        bool is_open = !fence.done && request.id == now.off_times.request && request.reason.starts_with(asked_for);
+        if (is_open && request.executor == executor && request.executor_boot == life->second.boot) return target;
     }
     return {};
 }

@@ -21,16 +21,21 @@ namespace mainstay::cluster {
 // `hactl node fence --device`. The device is written after the actor of the command, because every version keeps that
 // text for the node that fences. An older version ignores it there, and uses the devices in their order.
 [[nodiscard]] std::string actor_with_device(const std::string& actor, const std::string& device);
+// Empty if the request was not made with --device.
+[[nodiscard]] std::string device_asked_for(const fence_request& request);
 // The last fence of the target was asked for with --device, and did not use this device.
 [[nodiscard]] bool was_test_of_another(const state& now, const std::string& device, node_id target);
 // The fencing levels of the target; or only the level of the device that an administrator has asked for.
 [[nodiscard]] std::vector<std::vector<const stonith_device*>> levels_to_use(const state& now, node_id target);
 
 // The reason of a request that an administrator has asked for. It records whether the request is a test.
-[[nodiscard]] std::string reason_of_asked_fence(const std::string& asker, bool is_test);
+[[nodiscard]] std::string reason_of_asked_fence(const std::string& asker, bool tests);
 // An administrator has asked for the fence of a node that was silent already, or being stopped. So its silence says
 // nothing.
 [[nodiscard]] bool is_blind(const fence_request& request);
+[[nodiscard]] bool is_test(const fence_request& request);
+// In the detail of a result that confirms a fence, these words stand before those of the devices that have failed.
+inline constexpr const char* failed_before = "before, ";
 
 // The last fence of this node has failed, but the node that tried can't reach the devices anyway, and has said so. So
 // the failure says nothing about a fence by another node.
@@ -41,6 +46,11 @@ namespace mainstay::cluster {
 [[nodiscard]] bool has_failed_its_test(const state& now, const std::string& device, node_id target);
 [[nodiscard]] std::string failed_test_alarm(const std::string& device, const std::string& node);
 [[nodiscard]] std::string failed_test_text(const std::string& device, const std::string& node);
+// This event tells of a failed test that the result of the fence does not show. It is only a warning, because an
+// earlier build would keep the alarm of an unknown event for ever.
+inline constexpr const char* failed_test_event = "fence_test_failed";
+[[nodiscard]] cluster_event failed_test_report(node_id self, const std::string& device, const std::string& node,
+                                               const std::string& said);
 // The state holds only the last fence of a node. Call this before that is replaced: its failure becomes an alarm.
 void keep_failed_tests(state& now, node_id target);
 // Call this when the last fence has switched the node off.

@@ -46,13 +46,12 @@ std::string record_of(const stonith_device& device, const std::string& node) {
     return fmt::format("{}{} {}", record_mark, node, hash_of_settings(device.plugin, values));
 }
 
-// Any other parameter or time limit may be the repair.
+}  // namespace
+
 std::string record_of_failed_test(const stonith_device& device, const std::string& node) {
     return fmt::format("{}{} {} {} failed", record_mark, node,
                        hash_of_settings(device.plugin, all_settings(device, node)), device.timeout.count());
 }
-
-}  // namespace
 
 bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node) {
     return record_of(one, node) == record_of(other, node);

@@ -28,6 +28,8 @@ void forget_wrong_settings(state& now, const stonith_device& device, const std::
 // The device was wrong with these settings, and the configuration in force does not have them.
 [[nodiscard]] bool brings_wrong_settings_back(const state& now, const stonith_device& wanted, const std::string& node);
 
+// This text changes with any parameter or time limit, because each of them may be the repair after a failed test.
+[[nodiscard]] std::string record_of_failed_test(const stonith_device& device, const std::string& node);
 // The device did not switch that node off in its test, and is now changed or removed.
 void remember_failed_test(state& now, const stonith_device& device, const std::string& node, wall_time when);
 // The time of such a test with the same settings, under any name of the device. The record is removed.

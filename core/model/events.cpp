@@ -49,6 +49,9 @@ constexpr std::array kinds{
                "a node is to be switched off; the event names the node that asks the device"},
     event_kind{"node_fenced", severity::warning, "a fencing device has confirmed that the node is off"},
     event_kind{"fence_failed", severity::alarm, "a fencing device failed, or could not tell"},
+    event_kind{"fence_test_failed", severity::warning,
+               "in a test, a device did not switch the node off; this is told if another device was tried then, or if "
+               "the device refused but answers a status request"},
     event_kind{"tie_fence_failed", severity::warning,
                "half of the voters were not heard, and a node failed to switch one of them off"},
     event_kind{"tie_fence_late", severity::warning,
@@ -69,7 +72,8 @@ constexpr std::array kinds{
                "must have heard the leader at some time"},
     // the cluster
     event_kind{"cluster_formed", severity::info, "a new cluster was formed"},
-    event_kind{"configuration_applied", severity::info, "`cluster apply` is in force"},
+    event_kind{"configuration_applied", severity::info,
+               "`cluster apply` is in force; it is an alarm if a fencing device is not trusted with its new settings"},
     event_kind{"links_reached", severity::info,
                "a node reaches the others by the heartbeat links of a new configuration"},
     event_kind{"links_taken_back", severity::alarm,

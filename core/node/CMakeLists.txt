@@ -20,6 +20,7 @@ mainstay_library(node
   validation.cpp
   waiting.cpp
   fencing/device_probes.cpp
+  fencing/failed_tests.cpp
   fencing/fencer.cpp
   fencing/fencing.cpp
   fencing/ties.cpp

@@ -107,6 +107,13 @@ class Fencing(MachinesCase):
         self.assertNotIn("fences nobody", self.on("node1", "hactl status --json"))
         self.on("node1", "EDITOR=\"sed -i 's/command true/command true again/'\" hactl edit --yes")
         self.assertNotIn("pdu did not switch", self.on("node1", "hactl status --json"))
+        self.first_device_answers_but_may_not_switch()
+
+    def first_device_answers_but_may_not_switch(self):
+        edit = "s/command true again/command test %a = status\\nstonith_level 1/"
+        self.on("node1", f"EDITOR=\"sed -i '{edit}'\" hactl edit --yes")
+        self.assertIn("by bmc, after a failure of pdu", self.on("node2", "hactl node fence node1 --yes"))
+        self.until("node2", "hactl status --json", "pdu did not switch node1 off")
 
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)

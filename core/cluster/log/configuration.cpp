@@ -330,6 +330,7 @@ void take_configuration(fold& at, const configure& body, configuration parsed) {
     forget_devices(at);
     forget_what_it_did(at.state, former);
     for (const auto& item : swapped) at.raise(wrong_device_alarm(item.device, item.node), item.text);
+    if (!swapped.empty()) at.outcome.distrust = swapped.front().text;
     std::set<std::string> kept;
     for (const auto& item : at.state.config.packages) {
         auto names = at.state.instances(item);
@@ -384,7 +385,9 @@ void apply(fold& at, const configure& body) {
 void describe(story& told, const configure&) {
     const auto& changes = told.outcome.changes;
     const char* head = told.outcome.refusal.empty() ? "configuration applied" : "a change of the configuration";
-    told.say("configuration_applied", head + (changes.empty() ? "" : ": " + changes));
+    auto text = head + (changes.empty() ? "" : ": " + changes);
+    if (told.outcome.distrust.empty()) return told.say("configuration_applied", std::move(text));
+    told.say("configuration_applied", "alarm", text + "; " + told.outcome.distrust);
 }
 
 // ---- feature_level ------------------------------------------------------------------------------

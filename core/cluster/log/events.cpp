@@ -107,6 +107,13 @@ std::string fence_limit_text(const cluster_event& body) {
            "wait. To fence one now: hactl node fence NODE";
 }
 
+void note_failed_test(fold& at, const cluster_event& body) {
+    const auto node = detail_of(body, "target");
+    for (const auto& device : at.state.config.cluster.stonith)
+        if (device.name == detail_of(body, "device") && at.state.find_node(node) && device.covers(node))
+            at.raise(failed_test_alarm(device.name, node), failed_test_text(device.name, node));
+}
+
 // A plugin may give each alarm a new name, and each stands until it is taken back. So the oldest ones are dropped.
 void make_room_for_alarm(fold& at, const std::string& source) {
     constexpr std::size_t alarms_max = 16;
@@ -196,6 +203,8 @@ void apply(fold& at, const cluster_event& body) {
         at.raise(subject, clock_text(body));
     } else if (body.event == "package_down" && body.severity == "alarm") {
         at.raise(subject, package_down_text(body));
+    } else if (body.event == failed_test_event && body.source.empty()) {
+        note_failed_test(at, body);
     } else if (body.event == lived_on_event) {
         auto target = at.state.find_node(detail_of(body, "target"));
         distrust_device(at, target, !detail_of(body, sure_after_reset).empty());
@@ -252,6 +261,12 @@ void describe(story& told, const cluster_event& body) {
     if (body.event == lived_on_event) {
         told.node(body.node);
         return told.say(body.event, body.severity, lived_on_text(body));
+    }
+    if (body.event == failed_test_event && body.source.empty()) {
+        told.out.node = detail_of(body, "target");
+        return told.say(body.event, "fencing device " + detail_of(body, "device") + " has failed its test with " +
+                                        told.out.node +
+                                        ", and counts as no protection for it: " + detail_of(body, "said"));
     }
     if (body.event == "tie_broken" && body.source.empty())
         return told.say(body.event, "the arbitrator has granted a tie to " + told.node(body.node));

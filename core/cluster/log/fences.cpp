@@ -14,6 +14,13 @@ std::string fenced_by(const fold& at, node_id node) {
                                                                                  : found->second.result.device;
 }
 
+std::string failures_before(const fence_result& result) {
+    const auto at = result.detail.find(failed_before);
+    if (at == std::string::npos) return {};
+    return ". That was done by " + result.device + ", after a failure of " +
+           result.detail.substr(at + std::string_view(failed_before).size());
+}
+
 }  // namespace
 
 void distrust_device(fold& at, node_id lives, bool has_booted) {
@@ -223,6 +230,7 @@ verdict done(const waiting& now, const fence_node& asked) {
                       ? "the fencing device says that node " + asked.node +
                             " is off. The node was silent or being stopped before, so this is no test of the device"
                       : "node " + asked.node + " was switched off";
+    if (fence != now.state.fences.end()) is_off += failures_before(fence->second.result);
     auto end = overtaken_device(now.state, id).empty() ? verdict::done(is_off)
                                                        : verdict::failed(overtaken_text(now.state, id));
     if (found->second.status == node_status::fenced) return end;

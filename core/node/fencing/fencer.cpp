@@ -18,12 +18,6 @@ namespace {
 constexpr duration back_off_first{200'000};
 constexpr std::uint32_t doublings_max = 5;
 
-const stonith_device* find_device(const cluster::state& state, const std::string& name) {
-    for (const auto& item : state.config.cluster.stonith)
-        if (item.name == name) return &item;
-    return nullptr;
-}
-
 std::uint32_t tries_of(const cluster::state& state, const std::string& device) {
     const auto* found = find_device(state, device);
     return found == nullptr ? 1 : std::max<std::uint32_t>(found->tries, 1);
@@ -48,7 +42,19 @@ bool is_safe_after_test(const cluster::state& state, const std::vector<const sto
            });
 }
 
+std::string words_of(const std::vector<device_failure>& failures) {
+    std::string text;
+    for (const auto& item : failures) text.append(text.empty() ? "" : "; ").append(item.device + ": " + item.said);
+    return text;
+}
+
 }  // namespace
+
+const stonith_device* find_device(const cluster::state& state, const std::string& name) {
+    for (const auto& item : state.config.cluster.stonith)
+        if (item.name == name) return &item;
+    return nullptr;
+}
 
 void fencer::begin(const cluster::state& state, const cluster::fence_request& request, effects& out, bool has_time) {
     auto number = next_job_++;
@@ -108,9 +114,8 @@ void fencer::ask(const cluster::state& state, std::uint64_t number, const std::s
     if (item.powering_on) return ask_on(state, number, name, out);
     const auto* found = find_device(state, name);
     if (found == nullptr) {
-        item.failure = name + ": the device is no longer configured";
         item.devices.at(name).tries_left = 1;
-        return failed(state, number, name, time_point{}, out);
+        return failed(state, number, name, "the device is no longer configured", time_point{}, out);
     }
     const auto node = state.node_name(item.request.node);
     item.asked = true;
@@ -195,19 +200,21 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
         if (!advance_level(state, number, name, assumed, out)) return true;
         auto devices = names_of(item.levels.front());
         auto said = answer.text;
-        if (!item.given_up.empty()) said += (said.empty() ? "before, " : "; before, ") + item.failure;
+        if (!item.failures.empty())
+            said.append(said.empty() ? "" : "; ").append(cluster::failed_before + words_of(item.failures));
         auto outcome = item.assumed ? fence_outcome::off_assumed : fence_outcome::off_confirmed;
         cluster::fence_result result{item.request.id, outcome, devices, std::move(said)};
-        news_.push_back({std::move(result), false, item.request.node, item.request.boot});
+        news_.push_back({std::move(result), false, item.request.node, item.request.boot, false, item.failures});
         power_on(state, number, now, out);
         return true;
     }
     used->second.confirmed = used->second.reads = false;
     item.unknown = item.unknown || answer.outcome != call_outcome::failed;
-    item.failure = name + ": " + (answer.text.empty() ? to_string(answer.outcome) : answer.text);
-    if (answer.outcome == call_outcome::ok) item.failure += " (its plugin has answered ok, but only off is a proof)";
+    used->second.took_command = used->second.took_command || answer.outcome != call_outcome::failed;
+    std::string said = answer.text.empty() ? to_string(answer.outcome) : answer.text;
+    if (answer.outcome == call_outcome::ok) said += " (its plugin has answered ok, but only off is a proof)";
     if (wanted(item.request)) {
-        failed(state, number, name, now, out);
+        failed(state, number, name, std::move(said), now, out);
     } else {
         give_up(state, number, now);
     }
@@ -243,17 +250,17 @@ void fencer::back_off(device& used, time_point now) {
 }
 
 // A failed device is asked again after its back-off. When its tries are used up, its level has failed.
-void fencer::failed(const cluster::state& state, std::uint64_t number, const std::string& name, time_point now,
-                    effects& out) {
+void fencer::failed(const cluster::state& state, std::uint64_t number, const std::string& name, std::string said,
+                    time_point now, effects& out) {
     auto& item = jobs_.at(number);
     auto& used = item.devices.at(name);
     --used.tries_left;
     if (used.tries_left > 0) return back_off(used, now);
+    item.failures.push_back({name, std::move(said), used.took_command});
     item.given_up.insert(item.given_up.end(), item.levels.front().begin(), item.levels.front().end());
     item.levels.erase(item.levels.begin());
     if (!item.levels.empty()) return begin_level(state, number, out);
-    auto failure = item.failure;
-    finish(number, item.unknown ? fence_outcome::unknown : fence_outcome::failed, name, failure);
+    finish(number, item.unknown ? fence_outcome::unknown : fence_outcome::failed, name, words_of(item.failures));
 }
 
 void fencer::power_on(const cluster::state& state, std::uint64_t number, time_point now, effects& out) {
@@ -264,7 +271,6 @@ void fencer::power_on(const cluster::state& state, std::uint64_t number, time_po
     switch_on_later(state, jobs_.at(number), now);
     auto& item = jobs_.at(number);
     item.powering_on = true;
-    item.failure.clear();
     auto names = item.levels.front();
     for (const auto& name : names) item.devices[name] = device{tries_of(state, name)};
     for (const auto& name : names) ask(state, number, name, out);
@@ -364,7 +370,8 @@ time_point fencer::deadline() const {
 
 void fencer::finish(std::uint64_t number, fence_outcome outcome, const std::string& asked, const std::string& detail) {
     const auto& item = jobs_.at(number);
-    news_.push_back({{item.request.id, outcome, asked, detail}, false, item.request.node, item.request.boot});
+    news_.push_back(
+        {{item.request.id, outcome, asked, detail}, false, item.request.node, item.request.boot, false, item.failures});
     jobs_.erase(number);
 }
 

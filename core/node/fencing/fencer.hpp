@@ -15,6 +15,17 @@
 
 namespace mainstay::node {
 
+// Null if the configuration has no such device.
+[[nodiscard]] const stonith_device* find_device(const cluster::state& state, const std::string& name);
+
+// A device has used up its tries in a fence.
+struct device_failure {
+    std::string device;
+    std::string said;
+    bool took_command = false;  // it has not refused each try, but the node was not seen to be off
+    MAINSTAY_FIELDS(device, said, took_command)
+};
+
 struct fence_news {
     cluster::fence_result result;  // id 0: of a tied candidate's own fence
     // True: this is the result of switching the node on again after a confirmed off (`fence_action cycle`).
@@ -22,7 +33,8 @@ struct fence_news {
     node_id node;
     boot_id boot;                   // the node's boot that was known when the request was made
     bool device_was_asked = false;  // of a cancelled fence: the device was told to switch off, and may still do it
-    MAINSTAY_FIELDS(result, power_on, node, boot, device_was_asked)
+    std::vector<device_failure> failures = {};
+    MAINSTAY_FIELDS(result, power_on, node, boot, device_was_asked, failures)
 };
 
 class fencer {
@@ -61,8 +73,9 @@ private:
         bool is_current = false;  // it has said "off" since the last other device of its level has switched
         bool reads = false;       // the open call asks for its status
         bool broken_off = false;
+        bool took_command = false;
         time_point again = never;  // asked once more then
-        MAINSTAY_FIELDS(tries_left, failed, confirmed, is_current, reads, broken_off, again)
+        MAINSTAY_FIELDS(tries_left, failed, confirmed, is_current, reads, broken_off, took_command, again)
     };
     struct job {
         cluster::fence_request request;
@@ -70,15 +83,16 @@ private:
         std::map<std::string, device> devices;         // of that level
         std::vector<std::string> given_up;             // of the levels before it
         std::map<std::string, std::uint64_t> aims;     // of each device, when it was told to switch off
-        std::string failure;                           // the newest failure
+        std::vector<device_failure> failures;          // one for each level before it
+        std::string failure;                           // what failed_device has said
         std::string failed_device;                     // the device that could not switch the node on again
         bool unknown = false;
         bool assumed = false;  // a device of that level can't tell whether it has done it
         bool powering_on = false;
         bool asked = false;  // a device was told to switch it off
         bool quiet = false;  // the fence was cancelled; most often the node has never been off
-        MAINSTAY_FIELDS(request, levels, devices, given_up, aims, failure, failed_device, unknown, assumed, powering_on,
-                        asked, quiet)
+        MAINSTAY_FIELDS(request, levels, devices, given_up, aims, failures, failure, failed_device, unknown, assumed,
+                        powering_on, asked, quiet)
     };
     static void back_off(device& used, time_point now);
     void begin_level(const cluster::state& state, std::uint64_t number, effects& out);
@@ -87,8 +101,8 @@ private:
     [[nodiscard]] bool advance_level(const cluster::state& state, std::uint64_t number, const std::string& name,
                                      bool assumed, effects& out);
     [[nodiscard]] bool switches_off(node_id target) const;
-    void failed(const cluster::state& state, std::uint64_t number, const std::string& name, time_point now,
-                effects& out);
+    void failed(const cluster::state& state, std::uint64_t number, const std::string& name, std::string said,
+                time_point now, effects& out);
     void give_up(const cluster::state& state, std::uint64_t number, time_point now);
     void finish(std::uint64_t number, cluster::fence_outcome outcome, const std::string& device,
                 const std::string& detail);

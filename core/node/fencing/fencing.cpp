@@ -58,7 +58,12 @@ void fencing::finish_turn(turn& now) {
             now.state, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
     fencer_.break_off([&](const auto& request) { return is_back(now, request); }, now.out);
     warn_of_late_fences(now);
+    tell_of_failed_tests(now);
     look_at_devices(now);
+}
+
+void fencing::tell_of_failed_tests(turn& now) {
+    for (auto& event : failed_tests_.take_events(now.state, now.self.id, devices_)) now.submit(std::move(event));
 }
 
 // Takes up the fence requests that name this node. That needs a fresh acknowledgement and the whole known log: a node
@@ -227,6 +232,9 @@ void fencing::collect_results(turn& now) {
             // (R4b).
             if (news.result.outcome == cluster::fence_outcome::off_confirmed)
                 now.log.proven({news.node, news.boot, news.result.device, news.result.detail}, now.at);
+            // These go first, because hactl returns at the result.
+            failed_tests_.note(now.state, news, devices_);
+            tell_of_failed_tests(now);
             now.submit(std::move(news.result));
         } else {
             bool on = news.result.outcome != cluster::fence_outcome::failed;

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "node/fencing/failed_tests.hpp"
 #include "node/fencing/ties.hpp"
 #include "node/rewording.hpp"
 
@@ -34,7 +35,7 @@ public:
     void collect_results(turn& now);
 
     MAINSTAY_FIELDS(fencer_, fences_begun_, ties_, probes_devices_, devices_, devices_told_, reasons_, unknown_since_,
-                    heard_again_at_)
+                    heard_again_at_, failed_tests_)
 
 private:
     [[nodiscard]] bool still_to_fence(const view& now, const cluster::fence_request& request) const;
@@ -42,6 +43,7 @@ private:
     [[nodiscard]] std::map<std::string, std::string> device_troubles(const view& now) const;
     void note_late_fence(turn& now, const fence_news& news);
     void warn_of_late_fences(turn& now);
+    void tell_of_failed_tests(turn& now);
     void ask_again_after_outage(const view& now);
     void look_at_devices(turn& now);
     void tell_of_device(turn& now, const std::string& device, const std::string& about,
@@ -53,6 +55,7 @@ private:
     bool probes_devices_ = true;
     device_probes devices_;
     std::map<std::string, bool> devices_told_;  // alarms that the cluster is being told of, or that they are over
+    failed_tests failed_tests_;
     rewording reasons_;
     std::map<node_id, time_point> unknown_since_;    // fences of silent nodes that have ended without a result
     time_point heard_again_at_ = time_point::min();  // the newest return of a node for which the devices were asked

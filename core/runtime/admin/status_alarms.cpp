@@ -125,6 +125,12 @@ private:
         return ". All nodes say that, so any end may have the fault: see hactl status on each node";
     }
 
+    [[nodiscard]] std::string command_to_repeat(node_id target) const {
+        const auto fence = state_.fences.find(target);
+        const auto device = fence == state_.fences.end() ? "" : cluster::device_asked_for(fence->second.request);
+        return "hactl node fence " + state_.node_name(target) + (device.empty() ? "" : " --device " + device);
+    }
+
     [[nodiscard]] std::string as_last_heard(const std::string& alarm) const {
         if (alarm.starts_with(cluster::subject_of(cluster::alarm_kind::notifier_fails)))
             return ". That was its last try. A repair shows at its next event, or when you change the notifier";
@@ -137,7 +143,7 @@ private:
             if (is_up && alarm.ends_with(cluster::stray_alarm("", node.name)))
                 return ". The node sees a repair within 30 s";
             if (is_up && alarm == cluster::subject_of(cluster::alarm_kind::fence_failed, node.name))
-                return " (That was the last try. After a repair, test it again: hactl node fence " + node.name + ")";
+                return " (That was the last try. After a repair, test it again: " + command_to_repeat(id) + ")";
         }
         return {};
     }

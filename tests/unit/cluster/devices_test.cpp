@@ -62,6 +62,20 @@ TEST_CASE_METHOD(device_lab,
     CHECK_FALSE(cluster::is_distrusted(state, "strip"));
 }
 
+TEST_CASE_METHOD(device_lab, "a notifier is told of a change that swaps outlets, and not of its correction") {
+    const std::string notifier = "notifier_name pager\nnotifier_plugin notifier-exec\nnotifier_param command x\n";
+    auto apply_outlets = [&](const char* of_n1, const char* of_n3) {
+        auto text = with_outlets(of_n1, of_n3);
+        state.notices.clear();
+        configure(text.insert(text.find("event_name"), notifier));
+        return state.notices;
+    };
+    fail_over_from(n1);
+    boot(n1, {2, 2});
+    CHECK_THAT(apply_outlets("3", "1").at(0).text, Catch::Contains("were seen to switch n1 off"));
+    CHECK(apply_outlets("1", "3").empty());
+}
+
 TEST_CASE_METHOD(device_lab, "a new time limit or account does not hide swapped outlets") {
     fail_over_from(n1);
     boot(n1, {2, 2});

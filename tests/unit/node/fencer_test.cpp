@@ -1,5 +1,6 @@
 // Fence requests carried out: devices in order, tries, and that unknown is never off.
-#include "node/fencing/fencer.hpp"
+#include "cluster/fence_test.hpp"
+#include "node/fencing/failed_tests.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;
@@ -68,7 +69,7 @@ TEST_CASE("devices in order, each as often as it may be tried, only those that c
     REQUIRE(news.size() == 1);
     CHECK(news[0].result.outcome == fence_outcome::failed);
     CHECK(news[0].result.id == 9);
-    CHECK(news[0].result.detail.find("no such outlet") != std::string::npos);
+    CHECK(news[0].result.detail == "first: failed; strip: no such outlet");
 }
 
 TEST_CASE("a device that failed before another one switched the node off is named") {
@@ -81,6 +82,42 @@ TEST_CASE("a device that failed before another one switched the node off is name
     auto news = lab.item.take_news();
     REQUIRE_FALSE(news.empty());
     CHECK(news[0].result.detail == "outlet 2; before, first: no route to host");
+}
+
+TEST_CASE("a device that fails in a test has failed it, although the next one switches the node off") {
+    fence_lab lab;
+    const bool is_test = GENERATE(true, false);
+    const auto answer = GENERATE(call_outcome::unknown, call_outcome::failed);
+    const auto status = GENERATE(call_outcome::on, call_outcome::failed);
+    CAPTURE(is_test, to_string(answer), to_string(status));
+    const cluster::fence_request request{9, n2, {1, 1}, n1, {1, 1}, cluster::reason_of_asked_fence("root@n1", is_test)};
+    REQUIRE(lab.say(request).accepted);
+    lab.item.begin(lab.state, request, lab.out);
+    lab.asked();
+    lab.answer(answer);
+    REQUIRE(lab.answer(call_outcome::failed) == "off strip");
+    lab.answer(call_outcome::off);
+    const auto news = lab.item.take_news().at(0);
+    device_probes probes;
+    failed_tests tests;
+    tests.note(lab.state, news, probes);
+    auto has_failed = [&] {
+        for (const auto& event : tests.take_events(lab.state, n1, probes)) REQUIRE(lab.say(event).accepted);
+        return cluster::has_failed_its_test(lab.state, "first", n2);
+    };
+    CHECK(has_failed() == (is_test && answer == call_outcome::unknown));
+    REQUIRE(lab.say(news.result).accepted);
+    // A device that has refused the command is judged by its next status.
+    probes.tick(lab.state, "n1", false, lab.now, lab.out);
+    const auto probe = probes.all().at("first").open.begin()->first;
+    REQUIRE(probes.answered(lab.state, {probe, status, ""}, {}, {lab.now, wall_time{1}}));
+    CHECK(has_failed() == (is_test && (answer == call_outcome::unknown || status == call_outcome::on)));
+    CHECK_FALSE(cluster::has_failed_its_test(lab.state, "strip", n2));
+
+    lab.boot(n2, {2, 2});
+    REQUIRE(lab.say(cluster::fence_request{10, n2, {2, 2}, n1, {1, 1}, request.reason}).accepted);
+    REQUIRE(lab.say(cluster::fence_result{10, fence_outcome::off_confirmed, "first", ""}).accepted);
+    CHECK_FALSE(has_failed());
 }
 
 TEST_CASE("only `off` is off") {
