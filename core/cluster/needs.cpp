@@ -20,6 +20,13 @@ bool comes_along(const package_config& package, const package_config& other) {
 
 enum class asked { start, leave_maintenance };
 
+std::string how_to_move_both(const state& now, const package_config& needed, node_id node) {
+    const auto nodes = now.node_list(needed);
+    if (std::find(nodes.begin(), nodes.end(), node) == nodes.end())
+        return " (the node list of " + needed.name + " does not have " + now.node_name(node) + ')';
+    return " (to move both, move " + needed.name + ')';
+}
+
 std::string against_dependency(const state& now, const std::string& instance, const package_config& package,
                                const dependency_config& item, node_id node, asked what = asked::start) {
     const auto* other = now.find_package(item.package);
@@ -44,7 +51,7 @@ std::string against_dependency(const state& now, const std::string& instance, co
             return item.package + " excludes it and is active on " + now.node_name(found->second.owner);
         if (moves && own.active() && item.location == place::same_node && !other->everywhere() &&
             found->second.active() && found->second.owner == own.owner)
-            why = ", and it is not (to move both, move " + item.package + ')';
+            why = ", and it is not" + how_to_move_both(now, *other, node);
         met = met || (found->second.phase == package_phase::running && there);
     }
     if (!item.up || met || (moves && comes_along(package, *other))) return {};

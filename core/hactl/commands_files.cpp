@@ -60,6 +60,8 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
         error.message = head + " is added, and switched off: " + error.message + ". " + (waits ? halt : "") +
                         "hactl edit " + package.name + " changes it; hactl package enable " + package.name +
                         " --all-nodes lets it start";
+        if (!package.dependencies.empty())
+            error.message += ". That may move the packages that it needs: see it with --plan";
         return tl::make_unexpected(error);
     }
     auto text = text_of(*started, "text");

@@ -167,8 +167,9 @@ std::string package_table(const json& status, const console& to) {
             auto restarts = number_of(service, "restarts").value_or(0);
             if (restarts == 0) continue;
             auto most = number_of(service, "restart_max");
-            notes += fmt::format("{}: service {} was restarted {} times{}\n", name, text_of(service, "name", "-"),
-                                 restarts, most ? fmt::format(" of {}", *most) : std::string());
+            notes +=
+                fmt::format("{}: service {} was restarted {} time{}{}\n", name, text_of(service, "name", "-"), restarts,
+                            restarts == 1 ? "" : "s", most ? fmt::format(" of {}", *most) : std::string());
         }
         for (const auto& resource : member(package, "resources"))
             if (auto restarts = number_of(resource, "restarts").value_or(0); restarts > 0)

@@ -43,9 +43,11 @@ void forecaster::die(node_id node, const std::string& resets_because) {
 std::string forecaster::come_back(node_id node) {
     auto name = state_.node_name(node);
     out_.happenings.back() = "node " + name + " returns";
-    if (alive(node)) return "node " + name + " is in the cluster already";
     auto found = state_.nodes.find(node);
     if (found == state_.nodes.end()) return "there is no such node";
+    if (alive(node) && found->second.halted)
+        return "node " + name + " is heard, but it is halted. To see its return: hactl node run " + name + " --plan";
+    if (alive(node)) return "node " + name + " is in the cluster already";
     dead_.erase(node);
     cut_off_.erase(node);
     links_gone_.erase(node);

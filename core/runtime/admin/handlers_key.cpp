@@ -88,7 +88,7 @@ result<std::vector<std::string>> receivers_of_key(const admin_request& r) {
             return fail("node " + node.name + " is not heard, and would be left with the former key: start " +
                         "it first, or leave it out with --without " + node.name);
         if (auto wrong = against_the_way(now, node.name); !wrong.empty())
-            return fail(wrong + ". Repair its network first");
+            return fail(wrong + ". If a node has just started, try again. Else repair the network first");
         nodes.push_back(node.name);
     }
     // The nodes that are left out go on with the former key, so they must not be able to win.

@@ -121,6 +121,9 @@ TEST_CASE("a refusal is that of the command itself") {
     CHECK(lab.refusal({policy::node_fails{n3}, command(move)}) ==
           "package move web on n1: package web runs on n1 already");
     CHECK(lab.refusal({policy::node_returns{n1}}) == "node n1 is in the cluster already");
+    lab.state.nodes.at(n3).halted = true;
+    CHECK(lab.refusal({policy::node_returns{n3}}).ends_with("hactl node run n3 --plan"));
+    lab.state.nodes.at(n3).halted = false;
     CHECK(lab.refusal({policy::package_fails{"db"}}) == "package db does not run: it is down");
     CHECK(lab.refusal({policy::package_fails{"mail"}}) == "there is no package mail in the configuration");
     lab.lose(n1);
