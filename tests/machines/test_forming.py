@@ -187,7 +187,7 @@ class Forming(MachinesCase):
         self.until("node1", "hactl explain app", "no node of its list")
         self.assertIn("enable app --all-nodes", self.on("node1", "hactl package change a"))
 
-    def test_a_typo_in_the_first_package_is_said_once_and_mended_as_advised(self):
+    def test_a_typo_in_the_first_package_is_said_briefly_and_mended_as_advised(self):
         self.form_as_the_readme_says()
         self.on("node1", "hactl package halt web; hactl package remove web; sed -i 's/unit nginx/unit ngnix/' web.conf")
         self.assertIn("is missing or masked", self.refused("node1", "hactl package add web.conf"))
@@ -197,7 +197,9 @@ class Forming(MachinesCase):
                                 "[Service]\nType=forking\nExecStart=/bin/false\n")
         advice = re.search("hactl package enable [^;]*(?= lets)", self.refused("node1", "hactl package add web.conf"))
         said = self.on("node1", "hactl status")
-        self.assertEqual(said.count("exit-code"), 1, said)
+        # The notes have the cause once for both nodes. The alarm has it too, because people read that line alone.
+        notes, _, alarms = said.partition("\nALARM")
+        self.assertEqual((notes.count("exit-code"), alarms.count("exit-code")), (1, 1), said)
         self.on("node1", "EDITOR='sed -i s/ngnix/nginx/' hactl edit web --yes; " + advice.group())
         self.runs_on("node1")
 
