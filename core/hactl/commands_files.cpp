@@ -44,6 +44,17 @@ std::string meant_package(const configuration& config, const std::string& name) 
     return nearest.empty() ? "" : "; did you mean " + nearest + "?";
 }
 
+// A plan can't enable nodes too. So it is advised only if the package is seen to be disabled on no node.
+std::string effect_on_others(const context& c, const package_config& package) {
+    if (package.dependencies.empty() && !package.priority) return {};
+    std::string warning = ". That may move or halt other packages";
+    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    for (const auto& item : member(status, "packages"))
+        if (text_of(item, "name") == package.name && member(item, "disabled_on").empty())
+            return warning + ": hactl package enable " + package.name + " --plan shows which";
+    return warning;
+}
+
 // In a cluster that runs, a new package is off until somebody names it.
 reply<std::string> switch_on(const context& c, const package_config& package) {
     auto head = "package " + package.name;
@@ -59,9 +70,7 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
         const bool waits = error.message.find("its start waits") != std::string::npos;
         error.message = head + " is added, and switched off: " + error.message + ". " + (waits ? halt : "") +
                         "hactl edit " + package.name + " changes it; hactl package enable " + package.name +
-                        " --all-nodes lets it start";
-        if (!package.dependencies.empty())
-            error.message += ". That may move the packages that it needs: see it with --plan";
+                        " --all-nodes lets it try again" + effect_on_others(c, package);
         return tl::make_unexpected(error);
     }
     auto text = text_of(*started, "text");
