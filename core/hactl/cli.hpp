@@ -44,8 +44,8 @@ struct invocation {
     std::string file;
     std::string plugin_dir;
     std::string state_dir;
-    std::string certify_down;  // names of nodes, comma-separated
-    std::string remove;        // names of packages and nodes, comma-separated; or all
+    std::string certify_down;         // names of nodes, comma-separated
+    std::vector<std::string> remove;  // names of packages and nodes, comma-separated; or all
     std::int64_t limit = 50;
     std::int64_t wait_ms = 30'000;
     std::int64_t call_timeout_ms = 120'000;  // plugin try

@@ -174,7 +174,8 @@ std::set<std::string> edits_set_aside(const context& c) {
 
 json asked_of(const context& c, const std::vector<named_text>& files) {
     json asked{{"files", files_json(files)}};
-    if (!c.given.remove.empty()) asked["remove"] = names_in(c.given.remove);
+    for (const auto& list : c.given.remove)
+        for (const auto& name : names_in(list)) asked["remove"].push_back(name);
     if (!c.given.certify_down.empty()) asked["absent"] = names_in(c.given.certify_down);
     return asked;
 }

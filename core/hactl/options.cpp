@@ -102,7 +102,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("certify-down", po::value(&out.certify_down)->value_name("NODES"),
         "go on without these nodes, such as node2,node3; you guarantee that they are off. cluster run reads each name "
         "once more from standard input");
-    add("remove", po::value(&out.remove)->value_name("NAMES"),
+    add("remove", several(&out.remove)->value_name("NAMES"),
         "remove these packages and nodes, which are in no file, such as web,node3; the value `all` removes every such "
         "package");
     add("device", po::value(&out.device)->value_name("NAME"),

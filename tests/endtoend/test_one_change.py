@@ -101,10 +101,27 @@ class OneChange(MainstayCase):
         self.assertTrue(self.lab.package("zapp")["switching"])
 
     def a_service_that_ends_at_once_fails_the_add(self):
-        self.lab.write("node1", "/var/brief.conf", "package_name brief\nnode_name node1\nservice_name brief\n"
-                                                   "service_cmd /bin/sleep 0.1\n")
-        self.assertIn("hactl package enable brief", self.hactl("node1", "package", "add", "/var/brief.conf", code=1))
+        self.lab.write("node1", "/var/brief.conf", "package_name brief\nnode_name node1\npriority 77\n"
+                                                   "service_name brief\nservice_cmd /bin/sleep 0.1\n")
+        said = self.hactl("node1", "package", "add", "/var/brief.conf", code=1)
+        self.assertIn("hactl package enable brief", said)
+        self.assertIn("may move or halt other packages", said)
+        self.assertNotIn("--plan", said)  # a plan would leave out the node where it has failed
         self.hactl("node1", "package", "remove", "brief")
+
+    def a_refused_start_tells_what_enable_would_halt(self):
+        def package(name, rival):
+            return (f"package_name {name}\nnode_name node1\nservice_name {name}\nservice_cmd /bin/sleep 1000\n"
+                    f"dependency_name d\ndependency_condition {rival} = DOWN\n")
+        self.lab.write("node1", "/var/rivals.conf", package("low", "top") + package("top", "low") + "priority 1\n")
+        said = self.hactl("node1", "package", "add", "/var/rivals.conf", code=1)
+        self.assertIn("may move or halt other packages", said)
+        advice = re.search("hactl (package enable top --plan)", said)
+        self.assertRegex(self.hactl("node1", *advice[1].split()), "halt.*low|low.*halt")
+        self.hactl("node1", "package", "halt", "low")
+        self.lab.write("node1", "/var/rest.conf", re.sub(r"(?ms)^package_name\s+(low|top)$.*?(?=^package_name|\Z)", "",
+                                                         self.hactl("node1", "cluster", "get")))
+        self.hactl("node1", "cluster", "apply", "/var/rest.conf", "--remove", "low", "--remove", "top")
 
     def a_new_script_that_fails_fails_the_command(self):
         self.lab.write("node1", "/var/lone.conf", "package_name lone\nnode_name node1\nexternal_script /bin/true\n")
@@ -306,6 +323,7 @@ class OneChange(MainstayCase):
         self.nodes_come_and_go()
         self.the_alarm_of_a_watchdog_goes_with_its_line()
         self.a_service_that_ends_at_once_fails_the_add()
+        self.a_refused_start_tells_what_enable_would_halt()
         self.no_link_leads_a_package_to_the_store()
         self.a_halted_node_that_runs_is_not_removed()
         self.a_change_that_is_taken_back_leaves_no_file()
