@@ -44,15 +44,24 @@ std::string meant_package(const configuration& config, const std::string& name) 
     return nearest.empty() ? "" : "; did you mean " + nearest + "?";
 }
 
+// What the status says of each instance of this package. Empty if the daemon does not answer.
+std::vector<json> instances_of(const context& c, const std::string& name) {
+    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    std::vector<json> found;
+    for (const auto& package : member(status, "packages"))
+        if (auto instance = text_of(package, "name"); instance == name || instance.starts_with(name + '@'))
+            found.push_back(package);
+    return found;
+}
+
 // A plan can't enable nodes too. So it is advised only if the package is seen to be disabled on no node.
 std::string effect_on_others(const context& c, const package_config& package) {
     if (package.dependencies.empty() && !package.priority) return {};
     std::string warning = ". That may move or halt other packages";
-    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
-    for (const auto& item : member(status, "packages"))
-        if (text_of(item, "name") == package.name && member(item, "disabled_on").empty())
-            return warning + ": hactl package enable " + package.name + " --plan shows which";
-    return warning;
+    const auto instances = instances_of(c, package.name);
+    auto is_disabled = [](const json& instance) { return !member(instance, "disabled_on").empty(); };
+    if (instances.empty() || std::any_of(instances.begin(), instances.end(), is_disabled)) return warning;
+    return warning + ": hactl package enable " + package.name + " --plan shows which";
 }
 
 // In a cluster that runs, a new package is off until somebody names it.
@@ -81,12 +90,9 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
 
 // An add that was interrupted, or whose start was refused, has left the package switched off.
 bool was_never_switched_on(const context& c, const std::string& name) {
-    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
-    for (const auto& package : member(status, "packages"))
-        if (auto instance = text_of(package, "name"); instance == name || instance.starts_with(name + '@'))
-            return !is_set(package, "switching") &&
-                   text_of(member(package, "switching_by"), "reason").starts_with("added to");
-    return false;
+    const auto instances = instances_of(c, name);
+    return !instances.empty() && !is_set(instances.front(), "switching") &&
+           text_of(member(instances.front(), "switching_by"), "reason").starts_with("added to");
 }
 
 // cluster.apply says that a new package does not start by itself. This command starts it.

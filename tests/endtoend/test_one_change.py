@@ -123,6 +123,16 @@ class OneChange(MainstayCase):
                                                          self.hactl("node1", "cluster", "get")))
         self.hactl("node1", "cluster", "apply", "/var/rest.conf", "--remove", "low", "--remove", "top")
 
+    def a_refused_multi_node_package_gets_a_plan_too(self):
+        head = "package_name {}\npackage_type multi_node\nexternal_script /bin/true\n"
+        self.lab.write("node1", "/var/many.conf", head.format("base") + "auto_run no\n" + head.format("upper") +
+                       "dependency_name d\ndependency_condition base = UP\n")
+        said = self.hactl("node1", "package", "add", "/var/many.conf", code=1)
+        self.assertIn("hactl package enable upper --plan", said)
+        self.hactl("node1", "package", "enable", "upper", "--plan")
+        for name in ("upper", "base"):
+            self.hactl("node1", "package", "remove", name)
+
     def a_new_script_that_fails_fails_the_command(self):
         self.lab.write("node1", "/var/lone.conf", "package_name lone\nnode_name node1\nexternal_script /bin/true\n")
         self.hactl("node1", "package", "add", "/var/lone.conf")
@@ -324,6 +334,7 @@ class OneChange(MainstayCase):
         self.the_alarm_of_a_watchdog_goes_with_its_line()
         self.a_service_that_ends_at_once_fails_the_add()
         self.a_refused_start_tells_what_enable_would_halt()
+        self.a_refused_multi_node_package_gets_a_plan_too()
         self.no_link_leads_a_package_to_the_store()
         self.a_halted_node_that_runs_is_not_removed()
         self.a_change_that_is_taken_back_leaves_no_file()
