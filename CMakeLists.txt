@@ -1,9 +1,11 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(mainstay VERSION 0.1.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
+include(MainstayCompiler)
 include(MainstayOptions)
+include(MainstayRuntime)
 include(MainstayDependencies)
 include(MainstayTargets)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME node)

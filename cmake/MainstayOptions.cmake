@@ -1,7 +1,4 @@
 # Compiler settings for every target of this tree.
-set(CMAKE_CXX_STANDARD 20)
-set(CMAKE_CXX_STANDARD_REQUIRED ON)
-set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
@@ -45,7 +42,8 @@ if(MAINSTAY_SANITIZE)
   endif()
 endif()
 
-add_link_options(-Wl,--gc-sections,--as-needed,-z,relro,-z,now)
+# The packages of debug symbols need the build id, and not every GCC asks for it by itself.
+add_link_options(-Wl,--gc-sections,--as-needed,--build-id,-z,relro,-z,now)
 
 find_program(MAINSTAY_CCACHE ccache)
 if(MAINSTAY_CCACHE)
@@ -53,6 +51,6 @@ if(MAINSTAY_CCACHE)
 endif()
 find_program(MAINSTAY_MOLD mold)
 if(MAINSTAY_MOLD)
-  # Templates give many functions the same code. Folding them keeps a node under 10 MB.
+  # Templates give many functions the same code. Folding them keeps our part of a node under 10 MB.
   add_link_options(-fuse-ld=mold $<$<NOT:$<BOOL:${MAINSTAY_SANITIZE}>>:-Wl,--icf=all>)
 endif()

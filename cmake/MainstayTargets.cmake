@@ -40,6 +40,7 @@ function(mainstay_program name)
   if(NOT arg_COMPONENT)
     set(arg_COMPONENT ${CMAKE_INSTALL_DEFAULT_COMPONENT_NAME})
   endif()
+  mainstay_bring_runtime(${name} ${arg_COMPONENT})
   install(TARGETS ${name} RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT ${arg_COMPONENT})
 endfunction()
 

@@ -1,10 +1,12 @@
-# CPack runs this after packing. It mends two things: CPack counts Installed-Size before it takes the debug symbols
-# out, and its packages of debug symbols have wrong paths in md5sums and no copyright.
+# CPack runs this after packing. It mends three things. CPack counts Installed-Size before it takes the debug symbols
+# out. Its packages of debug symbols have wrong paths in md5sums and no copyright. And it triggers ldconfig for the C++
+# runtime, which is private.
 foreach(package ${CPACK_PACKAGE_FILES})
   execute_process(COMMAND sh -ec [[
     dpkg-deb --raw-extract "$0" "$0.open"
     cd "$0.open"
     name=$(sed -n 's/^Package: //p' DEBIAN/control)
+    rm -f DEBIAN/triggers
     packing="-Zxz -z1"
     if [ "$name" != "${name%-dbgsym}" ]; then
       mkdir -p usr/share/doc

@@ -39,12 +39,12 @@ disk_device::~disk_device() {
     if (fd_ >= 0) ::close(fd_);
 }
 
-tl::unexpected<error> disk_device::problem(const char* doing) const {
+std::unexpected<error> disk_device::problem(const char* doing) const {
     return fail(path_ + ": " + doing + ": " + std::strerror(errno));
 }
 
 result<disk_device> disk_device::open(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) != 0) return fail(path + ": " + std::strerror(errno));
     bool file = S_ISREG(info.st_mode);
     if (!file && !S_ISBLK(info.st_mode)) return fail(path + " is neither a block device nor a file");
@@ -121,7 +121,7 @@ void carry_out(disk_claim& claim, disk_device& device) {
 
 result<void> format_device(const format_wish& wish) {
     auto needed = device_bytes(wish.slots);
-    struct stat info {};
+    struct stat info{};
     if (::stat(wish.path.c_str(), &info) != 0 && errno == ENOENT) {
         int fd = ::open(wish.path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
         bool made = fd >= 0 && ::ftruncate(fd, static_cast<off_t>(needed)) == 0;
@@ -130,14 +130,14 @@ result<void> format_device(const format_wish& wish) {
         if (!made) return fail(wish.path + ": " + std::strerror(code));
     }
     auto device = disk_device::open(wish.path);
-    if (!device) return tl::make_unexpected(device.error());
+    if (!device) return std::unexpected(device.error());
     auto there = device->size();
-    if (!there) return tl::make_unexpected(there.error());
+    if (!there) return std::unexpected(there.error());
     if (*there < needed)
         return fail(wish.path + " has " + std::to_string(*there) + " bytes; " + std::to_string(needed) +
                     " are needed for " + std::to_string(wish.slots) + " slots");
     auto now = device->read(0, static_cast<std::size_t>(needed));
-    if (!now) return tl::make_unexpected(now.error());
+    if (!now) return std::unexpected(now.error());
     if (!wish.force && now->find_first_not_of('\0') != bytes::npos) {
         auto head = read_head(std::string_view(*now).substr(0, block_bytes));
         return fail(wish.path +

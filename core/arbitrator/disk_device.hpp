@@ -30,7 +30,7 @@ public:
 
 private:
     disk_device(int fd, bool direct, std::string path) : fd_(fd), direct_(direct), path_(std::move(path)) {}
-    [[nodiscard]] tl::unexpected<error> problem(const char* doing) const;
+    [[nodiscard]] std::unexpected<error> problem(const char* doing) const;
 
     int fd_ = -1;
     bool direct_ = true;

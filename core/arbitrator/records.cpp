@@ -67,7 +67,7 @@ result<records> records::open(const std::string& directory) {
     for (fs::directory_iterator entry(directory, code), end; !code && entry != end; entry.increment(code)) {
         if (entry->path().extension() != ".record") continue;
         auto read = read_record(entry->path().string());
-        if (!read) return tl::make_unexpected(read.error());
+        if (!read) return std::unexpected(read.error());
         out.all_.insert_or_assign(read->record.cluster, std::move(*read));
     }
     if (code) return fail(directory + ": " + code.message());

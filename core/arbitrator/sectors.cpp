@@ -80,7 +80,7 @@ std::optional<bytes> slot_block(const disk_slot& slot) { return block_of(slot_ma
 
 result<disk_head> read_head(std::string_view block) {
     auto payload = payload_of(head_magic, block);
-    if (!payload) return tl::make_unexpected(payload.error());
+    if (!payload) return std::unexpected(payload.error());
     auto head = decode<disk_head>(*payload);
     if (!head || !head->store || head->slots == 0 || head->slots > slots_max) return fail("makes no sense");
     return *head;
@@ -88,7 +88,7 @@ result<disk_head> read_head(std::string_view block) {
 
 result<disk_slot> read_slot(std::string_view block, const disk_head& head, std::uint32_t slot) {
     auto payload = payload_of(slot_magic, block);
-    if (!payload) return tl::make_unexpected(payload.error());
+    if (!payload) return std::unexpected(payload.error());
     auto read = decode<disk_slot>(*payload);
     if (!read || !is_sound(*read)) return fail("makes no sense");
     if (read->store != head.store) return fail("is from before the device was formatted");

@@ -41,7 +41,7 @@ result<std::optional<bytes>> service::handle(std::string_view datagram, clock::t
         return std::optional<bytes>{};
     }
     auto out = answer(*asked, key->first, now);
-    if (!out) return tl::make_unexpected(out.error());
+    if (!out) return std::unexpected(out.error());
     return std::optional<bytes>{seal(key->second, direction::to_node, encode(*out))};
 }
 
@@ -56,7 +56,7 @@ result<reply> service::answer(const question& asked, const key_id& key, clock::t
     if (asked.what == question::kind::told) out.problem = store_trouble(now);
     if (!out.problem.empty()) return out;
     auto done = decide(asked, key, out);
-    if (!done) return tl::make_unexpected(done.error());
+    if (!done) return std::unexpected(done.error());
     if (out.problem.empty()) contacts_[asked.call.request.cluster] = {asked.call.node, now};
     return out;
 }

@@ -9,7 +9,7 @@ namespace mainstay {
 [[nodiscard]] inline bool has_syntax_error(std::string_view output) {
     for (const char* words :
          {": Syntax error: ", ": syntax error near ", ": syntax error: unexpected ", ": unexpected EOF while "})
-        if (output.find(words) != std::string_view::npos) return true;
+        if (output.contains(words)) return true;
     return false;
 }
 
@@ -19,7 +19,7 @@ namespace mainstay {
          {": parameter not set", ": Bad substitution", ": arithmetic expression: ", ": shift: can't shift",
           ": can't open file '", ": 0: cannot open", ": .: cannot open", ": set: Illegal option", ": invalid choice",
           "arguments are required", ": error: unrecognized arguments"})
-        if (output.find(words) != std::string_view::npos) return true;
+        if (output.contains(words)) return true;
     return has_syntax_error(output);
 }
 
@@ -27,7 +27,7 @@ namespace mainstay {
 [[nodiscard]] inline bool may_be_broken_script(std::string_view output) {
     for (const char* words : {": cannot create /", ": cd: can't cd to ", ": bad variable name", ": is read only",
                               ": exit: Illegal number", ": return: Illegal number"})
-        if (output.find(words) != std::string_view::npos) return true;
+        if (output.contains(words)) return true;
     return is_broken_script(output);
 }
 

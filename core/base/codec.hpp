@@ -39,9 +39,7 @@ struct probe {
 };
 
 template <class T>
-concept structure = requires(T& value, probe visit) {
-    std::remove_const_t<T>::fields(value, visit);
-};
+concept structure = requires(T& value, probe visit) { std::remove_const_t<T>::fields(value, visit); };
 
 // No valid time is longer than 36,000 years. Sums and differences of shorter times fit into 64 bits.
 inline constexpr std::int64_t longest_span = std::int64_t{1} << 60U;
@@ -113,10 +111,10 @@ private:
         std::visit([this](const auto& alternative) { this->put(alternative); }, value);
     }
     template <class C>
-    requires requires(const C& c) {
-        c.begin(), c.size();
-        typename C::value_type;
-    }
+        requires requires(const C& c) {
+            c.begin(), c.size();
+            typename C::value_type;
+        }
     void put_other(const C& container) {
         varint(container.size());
         for (const auto& item : container) put(item);

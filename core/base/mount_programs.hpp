@@ -10,8 +10,7 @@ namespace mainstay {
 // Returns names for a search in root's PATH, or paths. Most of these programs do not exist.
 [[nodiscard]] inline std::set<std::string> programs_of_mount(const std::string& types, const std::string& source,
                                                              const std::string& options) {
-    const bool by_user =
-        options.find("setuid=") != std::string::npos && options.find("setuid=root") == std::string::npos;
+    const bool by_user = options.contains("setuid=") && !options.contains("setuid=root");
     std::set<std::string> out;
     std::istringstream list(types);
     for (std::string type; std::getline(list, type, ',');) {

@@ -76,10 +76,9 @@ public:
 private:
     void command(std::span<const std::string> words) {
         constexpr std::string_view of_the_shell = " ! { } if then elif else fi while until do done ";
-        while (!words.empty() && of_the_shell.find(' ' + words.front() + ' ') != std::string_view::npos)
-            words = words.subspan(1);
+        while (!words.empty() && of_the_shell.contains(' ' + words.front() + ' ')) words = words.subspan(1);
         constexpr std::string_view open_no_file = " exit umask ulimit [ test /bin/test /usr/bin/test ";
-        if (words.empty() || open_no_file.find(' ' + words.front() + ' ') != std::string_view::npos) return;
+        if (words.empty() || open_no_file.contains(' ' + words.front() + ' ')) return;
         if ((words.front() == "cd" || words.front() == "pushd") && words.size() >= 2 &&
             directories_.size() < depth_max) {
             auto base = is_absolute(words.back()) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
@@ -124,8 +123,7 @@ private:
         if (text.starts_with("CDPATH=") && !text.ends_with('=')) add("$CDPATH");  // it hides where each cd leads
         // A colon or a comma may also belong to the name of a directory.
         auto whole = text.starts_with('/') ? text : text.substr(text.find('=') + 1);
-        if (whole.starts_with('/') && whole.find_first_of("$*?[{") == std::string::npos &&
-            whole.find(":/") == std::string::npos)
+        if (whole.starts_with('/') && whole.find_first_of("$*?[{") == std::string::npos && !whole.contains(":/"))
             add(std::move(whole));
         for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
             end = std::min(text.find_first_of("=:,", at), text.size());
@@ -185,7 +183,7 @@ private:
         // These mean something else to each process.
         bool is_own =
             text.starts_with("/dev/std") || text.starts_with("/dev/fd/") || text.starts_with("/proc/self/fd/");
-        is_own = is_own && text.find("/../") == std::string::npos;
+        is_own = is_own && !text.contains("/../");
         if ((text.starts_with('/') || is_home || is_unknown) && !is_own && text.size() < path_bytes_max)
             found.insert(std::move(text));
     }
@@ -211,7 +209,7 @@ bool is_of_the_whole_system(const std::string& directory) {
         if (name == ".." && plain.size() > 1) plain.erase(plain.rfind('/', plain.size() - 2) + 1);
         if (!name.empty() && name != "." && name != "..") plain += name + '/';
     }
-    return directory.starts_with('/') && known.find(' ' + plain + ' ') != std::string_view::npos;
+    return directory.starts_with('/') && known.contains(' ' + plain + ' ');
 }
 
 std::set<std::string> names_used_by(const std::string& line) {

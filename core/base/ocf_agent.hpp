@@ -12,7 +12,7 @@ inline constexpr const char* agent_is_unfit = "the agent can't work: ";
 
 // For ocf:heartbeat:nginx, heartbeat:nginx, nginx, or a path.
 [[nodiscard]] inline std::string ocf_agent_path(std::string name) {
-    if (name.find('/') != std::string::npos) return name;
+    if (name.contains('/')) return name;
     if (name.starts_with("ocf:")) name.erase(0, 4);
     const auto colon = name.find(':');
     return ocf_root +

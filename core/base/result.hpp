@@ -2,8 +2,8 @@
 // an administrator can act on. Exceptions never leave the file that called a third party.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace mainstay {
@@ -13,10 +13,10 @@ struct error {
 };
 
 template <class T>
-using result = tl::expected<T, error>;
+using result = std::expected<T, error>;
 
-[[nodiscard]] inline tl::unexpected<error> fail(std::string message) {
-    return tl::make_unexpected(error{std::move(message)});
+[[nodiscard]] inline std::unexpected<error> fail(std::string message) {
+    return std::unexpected(error{std::move(message)});
 }
 
 }  // namespace mainstay

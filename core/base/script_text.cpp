@@ -25,13 +25,13 @@ bool has_line(std::string_view text, Test holds) {
 bool is_only_korn(std::string_view line) {
     return line.starts_with("integer ") || line.starts_with("set -A ") || line.starts_with("whence ") ||
            line.starts_with("print -n ") || line.starts_with("print -u") ||
-           (line.starts_with("print \"") && line.find("$(") != std::string_view::npos);
+           (line.starts_with("print \"") && line.contains("$("));
 }
 
 bool is_korn_or_bash(std::string_view line) {
     auto index = line.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
-    return (line.starts_with("function ") && line.find('(') == std::string_view::npos) ||
-           line.starts_with("typeset ") || line.starts_with("if [[ ") ||
+    return (line.starts_with("function ") && !line.contains('(')) || line.starts_with("typeset ") ||
+           line.starts_with("if [[ ") ||
            (index != 0 && index != std::string_view::npos && line.substr(index).starts_with("[0]="));
 }
 
@@ -53,14 +53,14 @@ bool fills(std::string_view line, std::string_view array) {
     if (!line.starts_with(array) || !line.substr(array.size()).starts_with('[') || value == std::string_view::npos)
         return false;
     line.remove_prefix(value + 2);
-    return !line.empty() && !line.starts_with("\"\"") && script_blanks.find(line.front()) == std::string_view::npos;
+    return !line.empty() && !line.starts_with("\"\"") && !script_blanks.contains(line.front());
 }
 
 std::string_view against_line(std::string_view line) {
     if (fills(line, "VXVM_DG") || fills(line, "CVM_DG"))
         return "Veritas disk groups are not supported; move the data to a volume group of LVM";
     if (fills(line, "DTC_NAME")) return "there are no DTC terminal servers on Linux";
-    if (line.starts_with("VGCHANGE=") && line.find("-a s") != std::string_view::npos)
+    if (line.starts_with("VGCHANGE=") && line.contains("-a s"))
         return "a volume group can't be active on several nodes at once here";
     return {};
 }
@@ -68,7 +68,7 @@ std::string_view against_line(std::string_view line) {
 }  // namespace
 
 script_shell shell_for(std::string_view script) {
-    if (script.substr(0, 256).find('\0') != std::string_view::npos) return script_shell::as_named;  // a program
+    if (script.substr(0, 256).contains('\0')) return script_shell::as_named;  // a program
     auto named = interpreter_of(script);
     if (named == "/usr/bin/ksh" || named == "/bin/ksh")
         return is_control_script(script) ? script_shell::hpux : script_shell::as_named;

@@ -51,8 +51,8 @@ public:
                 auto begin = at + (here == '`' ? 1 : 2);
                 at = here == '`' ? std::min(line.find('`', begin), line.size()) : end_of_substitution(line, begin);
                 const auto inside = line.substr(begin, at - begin);
-                bool is_arithmetic = inside.starts_with('(') && inside.ends_with(')') &&
-                                     inside.find("$(") == std::string::npos && inside.find('`') == std::string::npos;
+                bool is_arithmetic =
+                    inside.starts_with('(') && inside.ends_with(')') && !inside.contains("$(") && !inside.contains('`');
                 if (here == '`' || !is_arithmetic) commands_.push_back({{"eval", std::string(inside)}, {}});
                 word_ += '$';
             } else if (quote_ == 0 ? here == '"' || here == '\'' : here == quote_) {

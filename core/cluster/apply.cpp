@@ -136,7 +136,7 @@ description describe(const state& after, const consensus::entry& item, const app
                  told.out.text + (was_so.empty() ? refused_because + outcome.refusal : no_change_because + was_so));
     constexpr std::array ends{"node_fenced", "node_joined", "certified_down", "tie_broken"};
     std::string ended;
-    if (std::find(ends.begin(), ends.end(), told.out.event) != ends.end())
+    if (std::ranges::contains(ends, told.out.event))
         for (const auto& name : outcome.packages) ended += (ended.empty() ? "" : " ") + name;
     if (!ended.empty()) told.out.details.emplace_back(ended_detail, ended);
     return told.out;

@@ -160,7 +160,7 @@ std::vector<std::string> worth_naming(const std::vector<std::string>& keywords) 
     for (const auto& keyword : keywords) {
         bool inside = std::any_of(sections.begin(), sections.end(), [&](const auto& section) {
             return keyword != section.first && keyword.starts_with(section.second) &&
-                   std::find(keywords.begin(), keywords.end(), section.first) != keywords.end();
+                   std::ranges::contains(keywords, section.first);
         });
         if (!inside) list.push_back(keyword);
     }
@@ -237,9 +237,7 @@ std::string whereabouts(const state& now, const package_config& package) {
 // mention.
 problems left_out(const state& now, const configuration& wanted, const std::vector<std::string>& meant) {
     problems found;
-    auto is_meant = [&meant](const std::string& name) {
-        return std::find(meant.begin(), meant.end(), name) != meant.end();
-    };
+    auto is_meant = [&meant](const std::string& name) { return std::ranges::contains(meant, name); };
     auto is_gone = [&found](const std::string& what, const std::string& name) {
         problem gone;
         gone.severity = problem::level::warning;
@@ -326,7 +324,7 @@ std::string against_change(const state& now, const std::string& instance, const 
     if (auto wrong = against_hiding(from, *to); !wrong.empty()) return head + wrong;
     if (auto wrong = against_moving_parts(from, *to, after); !wrong.empty()) return head + wrong;
     auto list = after.node_list(*to);
-    if (std::find(list.begin(), list.end(), item.owner) == list.end())
+    if (!std::ranges::contains(list, item.owner))
         return head + (from.everywhere() || item.phase == package_phase::halt_failed ? "halt" : "move") +
                " it before node " + now.node_name(item.owner) + " leaves its node list";
     if (auto wrong = against_restarts(instance, item, from, *to); !wrong.empty()) return head + wrong;

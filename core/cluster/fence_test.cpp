@@ -311,7 +311,7 @@ bool failed_by_executor(const state& now, node_id target) {
 
 bool was_test_of_another(const state& now, const std::string& device, node_id target) {
     auto found = now.fences.find(target);
-    if (found == now.fences.end() || found->second.request.reason.find(with_device) == std::string::npos) return false;
+    if (found == now.fences.end() || !found->second.request.reason.contains(with_device)) return false;
     // The result names no device if the executor went down in the test.
     if (found->second.result.device.empty())
         return !is_blind(found->second.request) &&

@@ -22,7 +22,7 @@ enum class asked { start, leave_maintenance };
 
 std::string how_to_move_both(const state& now, const package_config& needed, node_id node) {
     const auto nodes = now.node_list(needed);
-    if (std::find(nodes.begin(), nodes.end(), node) == nodes.end())
+    if (!std::ranges::contains(nodes, node))
         return " (the node list of " + needed.name + " does not have " + now.node_name(node) + ')';
     return " (to move both, move " + needed.name + ')';
 }
@@ -145,9 +145,8 @@ std::string state::against_leaving_maintenance(const std::string& instance) cons
     if (!item.maintained->services_down.empty()) {
         const auto& down = *item.maintained->services_down.begin();
         // Addresses and storage are named by two words.
-        bool part =
-            down.find(' ') != std::string::npos || std::any_of(package->resources.begin(), package->resources.end(),
-                                                               [&down](const auto& each) { return each.name == down; });
+        bool part = down.contains(' ') || std::any_of(package->resources.begin(), package->resources.end(),
+                                                      [&down](const auto& each) { return each.name == down; });
         return part ? why_part_is_down(*this, instance, down) : "service " + down + " has ended";
     }
     auto missing = lacks(*package, item.owner);

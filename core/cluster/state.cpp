@@ -23,7 +23,7 @@ bool state::being_fenced(node_id node) const {
 }
 
 bool names_device(const fence_result& result, const std::string& device) {
-    return (", " + result.device + ",").find(", " + device + ",") != std::string::npos;
+    return (", " + result.device + ",").contains(", " + device + ",");
 }
 
 bool is_off_at_once(const state& current, const fence_result& result) {

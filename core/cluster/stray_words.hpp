@@ -10,9 +10,7 @@ namespace mainstay::cluster {
 // Stands between the words about the address or disk, and those about the server.
 inline constexpr const char* and_its_server = " (but first stop its server: ";
 
-[[nodiscard]] inline bool tells_of_server_too(const std::string& alarm) {
-    return alarm.find(and_its_server) != std::string::npos;
-}
+[[nodiscard]] inline bool tells_of_server_too(const std::string& alarm) { return alarm.contains(and_its_server); }
 
 [[nodiscard]] inline bool tells_of_stray_server(const std::string& alarm) {
     return !alarm.ends_with(stray_blocks_start) || tells_of_server_too(alarm);

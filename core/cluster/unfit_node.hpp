@@ -29,7 +29,7 @@ inline constexpr const char* needs_port = "it needs TCP port ";
 }
 
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
-    return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;
+    return alarm.ends_with(stray_blocks_start) && alarm.contains(stray_mount);
 }
 
 // On a node that never runs the package, a name like /dev/sdb is most likely another disk.
@@ -38,9 +38,9 @@ inline constexpr const char* needs_port = "it needs TCP port ";
     return tells_of_stray_disk(alarm) &&
            std::any_of(config.filesystems.begin(), config.filesystems.end(), [&](const auto& mount) {
                const auto path = device_path(mount.name);
-               const bool is_unique = path.starts_with("/dev/disk/by-") && path.find("id/") != std::string::npos;
+               const bool is_unique = path.starts_with("/dev/disk/by-") && path.contains("id/");
                return (is_unique || config.may_run_on(node)) &&
-                      alarm.find(": " + mount.name + std::string(stray_mount)) != std::string::npos;
+                      alarm.contains(": " + mount.name + std::string(stray_mount));
            });
 }
 
@@ -91,7 +91,7 @@ inline constexpr const char* needs_port = "it needs TCP port ";
             other.status == node_status::up && text.ends_with(stray_blocks_start))
             return text;
     if (auto text = address_conflict(current, instance); !text.empty()) return text;
-    if (auto text = alarm_of(stray_event, node); text.find(outside_of_systemd) != std::string::npos) return text;
+    if (auto text = alarm_of(stray_event, node); text.contains(outside_of_systemd)) return text;
     return reported_lack(current, instance, node);
 }
 
@@ -100,7 +100,7 @@ inline constexpr const char* needs_port = "it needs TCP port ";
     const auto* config = current.find_package(instance);
     const auto lack = reported_lack(current, instance, current.packages.at(instance).owner);
     if (config == nullptr || lack.empty()) return false;
-    auto is_named = [&lack](const std::string& path) { return lack.find(": " + path + ' ') != std::string::npos; };
+    auto is_named = [&lack](const std::string& path) { return lack.contains(": " + path + ' '); };
     bool lacks = !config->halt_script.empty() && is_named(config->halt_script);
     for (const auto& script : external_scripts_of(*config)) lacks = lacks || is_named(script.name);
     return lacks;
@@ -111,7 +111,7 @@ inline constexpr const char* needs_port = "it needs TCP port ";
 [[nodiscard]] inline std::string why_halt_fails(const state& current, const std::string& instance) {
     if (auto warning = failing_halt_warning(current, instance); !warning.empty()) return warning;
     auto lack = reported_lack(current, instance, current.packages.at(instance).owner);
-    return lack.find(" the plugin /") != std::string::npos || lacks_script_for_halt(current, instance) ? lack : "";
+    return lack.contains(" the plugin /") || lacks_script_for_halt(current, instance) ? lack : "";
 }
 
 // The node would not learn that it has to start a package.

@@ -24,7 +24,7 @@ bool may_correct(std::string_view parameter) {
 bool may_select_machine(std::string_view parameter) {
     constexpr std::array others{"privilege", "check_guid", "reply_time", "expect", "baud", "assume_off_after"};
     return may_correct(parameter) && !parameter.starts_with("on_") && !parameter.starts_with("status_") &&
-           std::find(others.begin(), others.end(), parameter) == others.end();
+           !std::ranges::contains(others, parameter);
 }
 
 settings all_settings(const stonith_device& device, const std::string& node) {

@@ -359,7 +359,7 @@ std::vector<node_id> raft::voter_peers() const {
 std::vector<node_id> raft::peers() const {
     auto all = voter_peers();
     for (node_id learner : learners_)
-        if (std::find(all.begin(), all.end(), learner) == all.end()) all.push_back(learner);
+        if (!std::ranges::contains(all, learner)) all.push_back(learner);
     return all;
 }
 

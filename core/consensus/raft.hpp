@@ -179,9 +179,7 @@ public:
     [[nodiscard]] time_point deadline() const;
 
 private:
-    [[nodiscard]] bool is_narrow(node_id node) const {
-        return std::find(narrow_.begin(), narrow_.end(), node) != narrow_.end();
-    }
+    [[nodiscard]] bool is_narrow(node_id node) const { return std::ranges::contains(narrow_, node); }
     [[nodiscard]] log_index kept_from(log_index index, std::uint64_t keep) const;
     struct progress {  // what the leader knows of one other node
         store_id store;

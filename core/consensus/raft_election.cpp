@@ -224,7 +224,7 @@ void raft::append_tie_set(std::optional<death_proof> proof, bool by_certificate,
         for (const auto& member : item.set.voters) {
             auto vote = votes_.find(member.node);
             bool voted = vote != votes_.end() && vote->second.store == member.store;
-            bool known = std::find(limited_voters_.begin(), limited_voters_.end(), member) != limited_voters_.end();
+            bool known = std::ranges::contains(limited_voters_, member);
             if (voted && !known) limited_voters_.push_back(member);
         }
     MAINSTAY_ASSERT(next.contains(self_.node));
@@ -296,8 +296,7 @@ void raft::handle(node_id from, const vote_answer& answer, time_point now) {
 // ---- tie-breaks ------------------------------------------------------------------------------------
 
 void raft::granted(const tie_grant& grant, time_point now) {
-    if (std::find(means_.grants.begin(), means_.grants.end(), grant) == means_.grants.end())
-        means_.grants.push_back(grant);
+    if (!std::ranges::contains(means_.grants, grant)) means_.grants.push_back(grant);
     count_votes(now);
 }
 
@@ -325,7 +324,7 @@ void raft::transfer(const std::vector<node_id>& to, time_point now) {
     if (!may_decide() || now < transfer_again_) return;
     for (const auto& member : active_.back().set.voters) {
         auto known = progress_.find(member.node);
-        bool asked = std::find(to.begin(), to.end(), member.node) != to.end();
+        bool asked = std::ranges::contains(to, member.node);
         if (!asked || !caught_up(member, now) || known->second.match != last_index()) continue;
         transfer_again_ = now + times_.member_timeout;
         send(member.node, stand_now{term_});

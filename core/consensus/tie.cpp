@@ -29,7 +29,7 @@ bool carried_by_certificate(const voter_set& set, const ballots& votes, const ce
 const death_proof* find_proof(const tie_means& means, const std::vector<node_id>& silent,
                               const mainstay::term& standing, const std::function<boot_id(node_id)>& newest_boot) {
     for (const auto& item : means.proofs) {
-        bool there = std::find(silent.begin(), silent.end(), item.proof.node) != silent.end();
+        bool there = std::ranges::contains(silent, item.proof.node);
         bool newest = !(item.proof.boot < newest_boot(item.proof.node)) || mutated(mutation::proof_of_older_boot);
         if (there && item.obtained_in < standing && newest) return &item.proof;
     }
@@ -68,8 +68,7 @@ weighed weigh(const active_set& active, const ballots& votes, const tie_means& m
     out.value = mutated(mutation::tie_without_means) ? weight::broken : weight::tie;
     if (set.kind == tie_break::arbitrator) {
         tie_grant needed{set.version, active.term, wanted.half};
-        if (std::find(means.grants.begin(), means.grants.end(), needed) != means.grants.end())
-            out.value = weight::broken;
+        if (std::ranges::contains(means.grants, needed)) out.value = weight::broken;
         if (mutated(mutation::both_tie_breaks) && find_proof(means, wanted.silent, standing, newest_boot) != nullptr)
             out.value = weight::broken;
     } else if (const auto* proof = find_proof(means, wanted.silent, standing, newest_boot)) {

@@ -44,7 +44,7 @@ bool is_closed_to(const account& user, const std::string& program) {
         std::filesystem::path here;
         for (const auto& step : std::filesystem::path(way)) {
             here /= step;
-            struct stat info {};
+            struct stat info{};
             if (::stat(here.c_str(), &info) != 0) break;
             bool in_group = std::count(user.groups.begin(), user.groups.end(), info.st_gid) > 0;
             mode_t needed = info.st_uid == user.uid ? S_IXUSR : in_group ? S_IXGRP : S_IXOTH;

@@ -162,7 +162,7 @@ bool is_full(const std::string& message) { return message.starts_with(no_new_pro
 result<launched> launch(const launch_request& request) {
     if (request.argv.empty() || request.argv.front().empty()) return fail("no command was given");
     for (const auto& word : request.argv) {
-        if (word.find('\0') != std::string::npos) return fail("the command holds a zero byte");
+        if (word.contains('\0')) return fail("the command holds a zero byte");
     }
     int output[2] = {-1, -1};
     int error_pipe[2] = {-1, -1};

@@ -54,7 +54,7 @@ private:
         if (!found) return trouble_ = found.error().message, false;
         place_ = std::move(*found);
         auto file = open_to_append(place_);
-        struct stat held {};
+        struct stat held{};
         if (!file || ::fstat(file->get(), &held) != 0) {
             trouble_ = path_ + ": " + (file ? std::strerror(errno) : file.error().message);
             return false;

@@ -16,9 +16,9 @@ namespace mainstay::guard {
 namespace {
 
 bool is_on_an_added_overlay(const std::string& directory) {
-    struct statfs kind {};
-    struct stat own {};
-    struct stat root {};
+    struct statfs kind{};
+    struct stat own{};
+    struct stat root{};
     return ::statfs(directory.c_str(), &kind) == 0 && kind.f_type == OVERLAYFS_SUPER_MAGIC &&
            ::stat(directory.c_str(), &own) == 0 && S_ISDIR(own.st_mode) && ::stat("/", &root) == 0 &&
            own.st_dev != root.st_dev;

@@ -43,19 +43,19 @@ std::string real_path(const std::string& path) {
 
 bool hides_its_owner(int file, const std::string& name) {
     if (name.empty() || name == "." || name == "..") return false;
-    struct statx own {};
+    struct statx own{};
     if (::statx(file, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &own) != 0) return true;
     if ((own.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0)
         return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
     // A kernel before 5.8 tells only the device.
-    struct statx above {};
+    struct statx above{};
     return ::statx(file, "..", AT_STATX_DONT_SYNC, 0, &above) != 0 || own.stx_dev_major != above.stx_dev_major ||
            own.stx_dev_minor != above.stx_dev_minor;
 }
 
 bool may_be_mounted_by_a_user(int file) {
     constexpr long fuse_magic = 0x65735546;
-    struct statfs kind {};
+    struct statfs kind{};
     return ::fstatfs(file, &kind) != 0 || (kind.f_type == fuse_magic && (kind.f_flags & ST_NOSUID) != 0);
 }
 
@@ -80,7 +80,7 @@ result<place> place_of(const std::string& path) {
     for (auto name = take_first(rest); !name.empty(); name = take_first(rest)) {
         if (name == ".." && movable) return wrong("'..' stands behind a directory that others may replace");
         unique_fd next(::openat(found.directory.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-        struct stat held {};
+        struct stat held{};
         if (!next || ::fstat(next.get(), &held) != 0) return wrong(std::strerror(errno));
         if (!S_ISLNK(held.st_mode)) {
             movable = movable || (shared && hides_its_owner(next.get(), name));
@@ -124,7 +124,7 @@ result<unique_fd> open_to_append(const place& where) {
         found = ::openat(where.directory.get(), where.name.c_str(), flags | O_CREAT | O_EXCL, mode);
     if (found < 0 && errno == EEXIST) found = find();
     const unique_fd named(found);
-    struct stat held {};
+    struct stat held{};
     if (!named || ::fstat(named.get(), &held) != 0) return fail(std::strerror(errno));
     if (!S_ISREG(held.st_mode)) return fail(S_ISLNK(held.st_mode) ? "a symbolic link" : "not a regular file");
     if (!is_ours(held)) return fail("it belongs to another user");
@@ -138,7 +138,7 @@ result<unique_fd> open_to_append(const place& where) {
 
 unique_fd open_regular(const std::string& path) {
     const unique_fd named(::open(path.c_str(), O_PATH | O_CLOEXEC));
-    struct stat info {};
+    struct stat info{};
     if (!named || ::fstat(named.get(), &info) != 0) return {};
     if (!S_ISREG(info.st_mode)) return errno = EINVAL, unique_fd();
     // The files of /proc have the size 0, and reading some of them takes their contents away.

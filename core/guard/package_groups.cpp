@@ -86,7 +86,7 @@ std::set<pid_t> package_groups::members() const {
 }
 
 bool package_groups::is_populated(const std::string& package) const {
-    return !prefix_.empty() && whole_file(path_of(package) + "/cgroup.events").find("populated 1") != std::string::npos;
+    return !prefix_.empty() && whole_file(path_of(package) + "/cgroup.events").contains("populated 1");
 }
 
 void package_groups::kill(const std::string& package) const {

@@ -39,7 +39,7 @@ std::string read_short(const std::string& path, bool& blind) {
 bool is_given_up(const std::string& sessions, const std::string& session) {
     auto is_gone = [&sessions](const std::string& unit) {
         const auto link = sessions.substr(0, sessions.rfind('/')) + "/units/invocation:" + unit;
-        struct stat found {};
+        struct stat found{};
         return ::lstat(link.c_str(), &found) != 0 && errno == ENOENT;
     };
     return is_gone("session-" + session + ".scope") && !is_gone("systemd-logind.service");
@@ -109,8 +109,7 @@ std::vector<process_info> read_states(const std::string& directory, const std::v
         process_info info;
         if (!parse_status(file.text, info)) continue;
         // A user with hundreds of groups has a long line before these fields, so they were not read.
-        if (file.text.find("\nNSsid:") == std::string::npos ||
-            (info.first_thread_ended && file.text.find("\nThreads:") == std::string::npos)) {
+        if (!file.text.contains("\nNSsid:") || (info.first_thread_ended && !file.text.contains("\nThreads:"))) {
             info.group = ::getpgid(info.pid);
             info.session = ::getsid(info.pid);
             info.has_threads = true;
@@ -218,7 +217,7 @@ void drop_foreign_marks(const brand_limits& limits, process_info& process) {
 
 // A service has no calls. The marks of plugin hosts are GUARD/PACKAGE/RESOURCE/NUMBER and GUARD//NUMBER.
 bool may_have_calls(const std::string& mark) {
-    return std::count(mark.begin(), mark.end(), '/') >= 3 || mark.find("//") != std::string::npos;
+    return std::count(mark.begin(), mark.end(), '/') >= 3 || mark.contains("//");
 }
 
 // The control group and the limits of a process. They decide whether its marks count.
@@ -234,7 +233,7 @@ origin origin_of(std::string_view group, const std::string& own, std::string_vie
     origin out;
     out.unknown = (group.empty() && !own.empty()) || limits.empty();
     out.limits = brand_limits(limits);
-    out.below_user = !group.starts_with(of_packages) && group.find("/user@") != std::string_view::npos;
+    out.below_user = !group.starts_with(of_packages) && group.contains("/user@");
     // Only root makes groups further down, and nobody lists their members.
     if (group.starts_with(of_packages) && group.find('/', of_packages.size()) == std::string_view::npos)
         out.package_group = group.substr(of_packages.size());
@@ -276,7 +275,7 @@ bool parse_status(std::string_view text, process_info& out) {
         if (name == "Uid") std::from_chars(value.data(), value.data() + value.size(), out.user);
         // The first number is the one in our own process namespace.
         if (name == "NSpgid") out.group = number(value);
-        if (name == "NSpid") out.in_container = value.find('\t') != std::string_view::npos;
+        if (name == "NSpid") out.in_container = value.contains('\t');
         if (name == "NSsid") out.session = number(value);
     }
     out.zombie = out.first_thread_ended && !out.has_threads;

@@ -48,7 +48,7 @@ std::string package_mark(std::string_view guard, std::string_view package) {
 
 std::string part_mark(std::string_view guard, std::string_view package, std::string_view part) {
     // The name of a script has its path, which may be too long for a mark.
-    bool has_path = part.find('/') != std::string_view::npos;
+    bool has_path = part.contains('/');
     return package_mark(guard, package) + (has_path ? short_name_of(part) : std::string(part)) + '/';
 }
 

@@ -40,7 +40,7 @@ bool write_whole(const std::string& path, const std::string& text, int how = O_T
 
 // Returns the size of the reserve, which is 0 if it is not there.
 std::size_t size_of(const std::string& room) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(room.c_str(), &info) == 0 ? static_cast<std::size_t>(info.st_size) : 0;
 }
 

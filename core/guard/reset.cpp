@@ -20,7 +20,7 @@ constexpr ino_t initial_pid_namespace = 0xEFFFFFFC;
 }  // namespace
 
 bool in_initial_pid_namespace() {
-    struct stat info {};
+    struct stat info{};
     // Unreadable: be careful, and take it for the real machine.
     return ::stat("/proc/self/ns/pid", &info) != 0 || info.st_ino == initial_pid_namespace;
 }

@@ -44,7 +44,7 @@ void leave_reset_note(const std::string& state_dir, const std::string& reason) {
 
 std::optional<reset_note> read_reset_note(const std::string& state_dir) {
     auto path = reset_note_in(state_dir);
-    struct stat info {};
+    struct stat info{};
     if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return std::nullopt;
     reset_note note;
     note.when_us = std::int64_t{info.st_mtim.tv_sec} * 1'000'000 + info.st_mtim.tv_nsec / 1'000;

@@ -55,7 +55,7 @@ std::vector<std::pair<std::string, std::string>> serviceguard_environment() {
 std::string script_text(const std::string& path) {
     constexpr off_t bytes_max = 256 * 1024L;
     const auto file = open_regular(path);
-    struct stat info {};
+    struct stat info{};
     if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
     std::string text(4, '\0');
     if (::pread(file.get(), text.data(), text.size(), 0) < 0 || text == "\177ELF") return {};

@@ -38,8 +38,7 @@ std::string last_words(std::string output) {
     output.erase(0, output.rfind('\n') + 1);
     if (auto at = output.find(severity); at != std::string::npos) output.erase(0, at + severity.size());
     // systemd drops a status that is not UTF-8.
-    std::replace_if(
-        output.begin(), output.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+    std::replace_if(output.begin(), output.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
     return output.substr(0, length_max);
 }
 

@@ -13,7 +13,7 @@ bool is_of_somebody_else(std::string_view group, std::string_view own, bool othe
     if (own.empty() || group == own || group.starts_with(std::string(own) + (own.ends_with('/') ? "" : "/")))
         return false;
     // Below a unit, its user may choose the names of the groups. So only the first unit in the path counts.
-    for (auto rest = group; rest.find('/') != std::string_view::npos;) {
+    for (auto rest = group; rest.contains('/');) {
         rest.remove_prefix(rest.find('/') + 1);
         auto name = rest.substr(0, rest.find('/'));
         if (name.ends_with(".slice")) continue;
@@ -40,7 +40,7 @@ bool is_number_of_a_session(std::string_view id) {
 }  // namespace
 
 bool is_filled_by_root(std::string_view group) {
-    for (auto rest = group; rest.find('/') != std::string_view::npos;) {
+    for (auto rest = group; rest.contains('/');) {
         rest.remove_prefix(rest.find('/') + 1);
         const auto name = rest.substr(0, rest.find('/'));
         if (name.ends_with(".service")) return false;
@@ -49,9 +49,7 @@ bool is_filled_by_root(std::string_view group) {
     return !group.empty();
 }
 
-bool is_scope_of_a_user(std::string_view group) {
-    return group.find("/user@") != std::string_view::npos && group.ends_with(".scope");
-}
+bool is_scope_of_a_user(std::string_view group) { return group.contains("/user@") && group.ends_with(".scope"); }
 
 std::string session_of(std::string_view group) {
     constexpr std::string_view begin = "session-";
@@ -68,7 +66,7 @@ std::string slow_strangers::home_of(const std::string& process) const {
     const std::string group(unified_group(read(process + "/cgroup")));
     bool other_login = read(process + "/loginuid") != read(guard_ + "/loginuid");
     if (!is_of_somebody_else(group, unified_group(read(guard_ + "/cgroup")), other_login)) return {};
-    for (std::string_view rest = group; rest.find('/') != std::string_view::npos;) {
+    for (std::string_view rest = group; rest.contains('/');) {
         rest.remove_prefix(rest.find('/') + 1);
         auto name = rest.substr(0, rest.find('/'));
         if (name.starts_with("user-") || name.ends_with(".service") || name.ends_with(".scope"))

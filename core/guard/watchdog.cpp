@@ -30,7 +30,7 @@ constexpr std::int64_t arm_again_us = 5 * second_us;
 // Three times out of four may be missed.
 constexpr int feeds_per_timeout = 4;
 
-tl::unexpected<error> trouble_with(const std::string& path, const std::string& what, int code) {
+std::unexpected<error> trouble_with(const std::string& path, const std::string& what, int code) {
     auto text = path + ": " + what + ": " + std::strerror(code);
     if (code == EBUSY) text += "; another program holds it (systemd: RuntimeWatchdogSec=off)";
     return fail(text);
@@ -55,7 +55,7 @@ public:
         // Whole seconds are what the device may round to.
         made->timeout_ = duration{(std::int64_t{told} + 1) * second_us};
         auto fed = made->feed();
-        if (!fed) return tl::make_unexpected(fed.error());
+        if (!fed) return std::unexpected(fed.error());
         return std::unique_ptr<watchdog>(std::move(made));
     }
     result<void> feed() override {
@@ -143,7 +143,7 @@ private:
 }  // namespace
 
 result<std::unique_ptr<watchdog>> open_watchdog(const std::string& path, duration timeout) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) != 0) return trouble_with(path, "no watchdog", errno);
     // A user could put a link to any device there, or a socket that keeps the guard waiting.
     if (auto who = other_writer_of_file(std::filesystem::path(path).replace_filename("any name")); !who.empty())

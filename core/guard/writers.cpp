@@ -48,7 +48,7 @@ std::set<std::string> writers_as_shown(const fs::path& path, bool sticky_protect
         auto next = here / rest.front();
         rest.pop_front();
         passed.push_back(next);
-        struct stat info {};
+        struct stat info{};
         // One descriptor for all questions, because a user can mount and unmount between two of them.
         const unique_fd file(::open(next.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
         if (!file || ::fstat(file.get(), &info) != 0) {
@@ -156,7 +156,7 @@ std::string other_writer_in(surroundings around, const std::string& path) {
         if (auto who = other_writer_of_file(files[i]); !who.empty()) return who;
         auto line = interpreter_of(files[i]);
         // env -S puts the value in its place, and we would not know that file.
-        if (line.find("${PEV_") != std::string::npos) return "a pev_ value in the #! line of " + files[i];
+        if (line.contains("${PEV_")) return "a pev_ value in the #! line of " + files[i];
         // The kernel takes the first word as it stands. That program may then read the rest as a shell would.
         if (std::string first; std::istringstream(line) >> first) {
             add(fs::path("/") / first);
@@ -176,7 +176,7 @@ bool is_channel(const std::string& file) {
 }
 
 bool is_there(const fs::path& path) {
-    struct stat info {};
+    struct stat info{};
     return ::lstat(path.c_str(), &info) == 0;
 }
 
@@ -193,8 +193,7 @@ std::vector<std::string> pieces_of_file(const std::string& file, char between) {
 // All libraries that the loader finds by their name. The numbers in its cache may look like short paths.
 std::vector<std::string> known_libraries() {
     auto all = pieces_of_file("/etc/ld.so.cache", '\0');
-    std::erase_if(all,
-                  [](const auto& path) { return !path.starts_with('/') || path.find(".so") == std::string::npos; });
+    std::erase_if(all, [](const auto& path) { return !path.starts_with('/') || !path.contains(".so"); });
     return all;
 }
 
@@ -256,7 +255,7 @@ std::string against_loading(const std::string& program) {
     surroundings around;
     for (std::size_t i = 0; i < std::min(files.size(), files_max); ++i) {
         auto who = other_writer_of_file(files[i]);
-        if (who.empty() && files[i].find('$') != std::string::npos) who = "a variable hides who";
+        if (who.empty() && files[i].contains('$')) who = "a variable hides who";
         if (!who.empty())
             return who.append(" may change ").append(files[i]).append(" (").append(program) + " loads code from there)";
         for (const auto& file : files_of_line(interpreter_of(files[i]), around)) add(file);
@@ -268,7 +267,7 @@ std::string against_loading(const std::string& program) {
                 places.insert(std::move(place));
             }
         for (const auto& name : needs.files) {
-            if (name.find('/') != std::string::npos) add(fs::path("/") / name);
+            if (name.contains('/')) add(fs::path("/") / name);
             for (const auto& place : places)
                 if (is_there(fs::path(place) / name)) add(fs::path(place) / name);
         }
@@ -314,7 +313,7 @@ std::string against_trusting(const std::string& path) {
         return "a variable or a pattern hides who may change " + path;
     for (std::size_t i = 0; i < files.size(); ++i) {
         const auto file = files[i];
-        struct stat info {};
+        struct stat info{};
         bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
         if (i == 0 || !is_roots)
             if (auto who = other_writer(is_channel(file) ? fs::path(file).parent_path().string() : file); !who.empty())

@@ -31,11 +31,11 @@ std::string misuse_of(const command& chosen, const invocation& given) {
     }
     auto allowed = " socket json help version " + std::string(chosen.options) + ' ';
     for (const auto& option : given.options) {
-        if (allowed.find(' ' + option + ' ') == std::string::npos) {
+        if (!allowed.contains(' ' + option + ' ')) {
             return fmt::format("hactl {} knows no option --{}", chosen.name, option);
         }
     }
-    bool takes_node = chosen.arguments.find("[NODE]") != std::string_view::npos;
+    bool takes_node = chosen.arguments.contains("[NODE]");
     bool twice = takes_node && given.words.size() > 1 && !given.node.empty();
     return twice ? "the node is named twice, as a word and as --node" : "";
 }

@@ -15,7 +15,7 @@ namespace mainstay::hactl {
 struct surroundings {
     console to;
     // Connects to the administration socket. hactl --socket and MAINSTAY_SOCKET choose the path.
-    std::function<tl::expected<connection, call_error>(const std::string& path)> connect;
+    std::function<std::expected<connection, call_error>(const std::string& path)> connect;
     std::string default_socket = "/run/mainstay/admin.sock";
     std::string config_dir = "/etc/mainstay";
     std::string state_dir = "/var/lib/mainstay";

@@ -52,17 +52,17 @@ exit_code report(const context& c, const call_error& error) {
     return error.code;
 }
 
-exit_code refuse(const context& c, std::string why) { return report(c, refusal(std::move(why)).value()); }
+exit_code refuse(const context& c, std::string why) { return report(c, refusal(std::move(why)).error()); }
 
-tl::unexpected<call_error> refusal(std::string why) {
-    return tl::make_unexpected(call_error{exit_code::refused, std::move(why), {}});
+std::unexpected<call_error> refusal(std::string why) {
+    return std::unexpected(call_error{exit_code::refused, std::move(why), {}});
 }
 
 std::string run_dir(const context& c) { return std::filesystem::path(c.given.socket).parent_path().string(); }
 
 reply<json> ask_daemon(const context& c, const std::string& method, const json& params) {
     auto connected = c.around.connect(c.given.socket);
-    if (!connected) return tl::make_unexpected(connected.error());
+    if (!connected) return std::unexpected(connected.error());
     // The check of a configuration asks devices and runs scripts on all nodes.
     return connected->call(method, params, {}, params.contains("files") ? 0 : read_limit_ms);
 }
@@ -82,7 +82,7 @@ exit_code read(const context& c, const std::string& method, const json& params,
 
 reply<json> perform(const context& c, const std::string& method, json params) {
     auto connected = c.around.connect(c.given.socket);
-    if (!connected) return tl::make_unexpected(connected.error());
+    if (!connected) return std::unexpected(connected.error());
     if (!c.given.plan_id.empty()) params["plan_id"] = c.given.plan_id;
     params["wait_ms"] = c.given.wait_ms;
     auto progress = [&c, began = monotonic_us()](const json& step) {

@@ -37,8 +37,8 @@ exit_code report(const context& c, const call_error& error);
 exit_code refuse(const context& c, std::string why);
 
 template <class T>
-using reply = tl::expected<T, call_error>;
-[[nodiscard]] tl::unexpected<call_error> refusal(std::string why);
+using reply = std::expected<T, call_error>;
+[[nodiscard]] std::unexpected<call_error> refusal(std::string why);
 
 // The directory of the administration socket.
 [[nodiscard]] std::string run_dir(const context& c);

@@ -204,7 +204,7 @@ exit_code node_halt(context& c) {
         const bool waits = one_waits && kind == "address_not_added";
         fails = fails || waits || kind == "package_failed" || kind == "node_gone";
         if (waits) risk += "A package would be down: " + text + ". ";
-        if (kind == "node_gone" || (kind == "package_failed" && text.find("halt_exit") != std::string::npos))
+        if (kind == "node_gone" || (kind == "package_failed" && text.contains("halt_exit")))
             risk += "A halt may fail: " + text + ". ";
     }
     if (fails && !risk.empty() && !may_ask(c))

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 #include <sodium.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "arbitrator/client.hpp"
@@ -52,9 +53,9 @@ void add_record(table& out, const consensus::arbiter_record& record, const std::
 // The device as one record: who was granted what, by anybody.
 result<consensus::arbiter_record> read_device(const std::string& path) {
     auto device = arbitrator::disk_device::open(path);
-    if (!device) return tl::make_unexpected(device.error());
+    if (!device) return std::unexpected(device.error());
     auto all = device->read_all();
-    if (!all) return tl::make_unexpected(all.error());
+    if (!all) return std::unexpected(all.error());
     return arbitrator::read_record(*all);
 }
 
@@ -92,7 +93,7 @@ json reply_json(const arbitrator::reply& answer) {
 
 exit_code server_status(context& c, const std::string& host) {
     if (sodium_init() < 0) return refuse(c, "libsodium does not start");
-    auto given = std::find(c.given.options.begin(), c.given.options.end(), "file") != c.given.options.end();
+    auto given = std::ranges::contains(c.given.options, "file");
     auto key = secret::read_key_file(given ? c.given.file : c.around.config_dir + "/arbitrator.key");
     if (!key) return refuse(c, key.error().message);
     arbitrator::server_place where{host, c.given.port, *key};

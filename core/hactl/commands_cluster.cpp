@@ -156,18 +156,17 @@ reply<std::string> followed_configuration(const context& c, std::int64_t wait_ms
 
 // The edits that were set aside by the last change of the configuration, or since then.
 std::set<std::string> edits_set_aside(const context& c) {
-    struct stat followed {};
+    struct stat followed{};
     if (::stat(runtime::followed_file(c.given.state_dir).c_str(), &followed) != 0) return {};
     auto is_new = [&followed](const std::filesystem::path& file) {
-        struct stat info {};
+        struct stat info{};
         return ::lstat(file.c_str(), &info) == 0 && info.st_ctime >= followed.st_mtime;
     };
     std::set<std::string> names;
     for (const auto& folder : {c.around.config_dir, c.around.config_dir + "/packages"}) {
         std::error_code wrong;
         for (std::filesystem::directory_iterator at(folder, wrong), end; !wrong && at != end; at.increment(wrong))
-            if (at->path().filename().string().find(".unapplied") != std::string::npos && is_new(at->path()))
-                names.insert(at->path());
+            if (at->path().filename().string().contains(".unapplied") && is_new(at->path())) names.insert(at->path());
     }
     return names;
 }

@@ -76,11 +76,11 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
         auto error = enabled.error();
         // A start that waits is active, so its package can't be changed yet.
         const auto halt = "hactl package halt " + package.name + " ends that wait. Then ";
-        const bool waits = error.message.find("its start waits") != std::string::npos;
+        const bool waits = error.message.contains("its start waits");
         error.message = head + " is added, and switched off: " + error.message + ". " + (waits ? halt : "") +
                         "hactl edit " + package.name + " changes it; hactl package enable " + package.name +
                         " --all-nodes lets it try again" + effect_on_others(c, package);
-        return tl::make_unexpected(error);
+        return std::unexpected(error);
     }
     auto text = text_of(*started, "text");
     if (auto at = text.find("; its switching is off"); at != std::string::npos)
@@ -107,7 +107,7 @@ json without_word_of_start(json answer) {
 exit_code plan_add(const context& c, const one_change& change) {
     auto request = request_of(c, change);
     request["plan"] = true;
-    auto plan = ask_daemon(c, "cluster.apply", request).map(without_word_of_start);
+    auto plan = ask_daemon(c, "cluster.apply", request).transform(without_word_of_start);
     if (plan)
         plan->update(
             {{"changed", false},
@@ -196,7 +196,7 @@ exit_code package_add(context& c) {
     }
     if (added.empty()) return say_nothing_to_do(c, "it was added before; hactl status shows whether it runs");
     if (c.given.plan) return plan_add(c, *change);
-    auto applied = apply_change(c, *change).map(without_word_of_start);
+    auto applied = apply_change(c, *change).transform(without_word_of_start);
     if (!applied) return report(c, applied.error());
     if (!c.to.json) show_changes(c, std::exchange(*applied, json::object()));
     std::string text;

@@ -95,7 +95,7 @@ std::string about_own_bmc(const context& c, std::string wrong, bool had_password
     const auto& file = c.given.bmc_password_file;
     if (auto at = wrong.find(key); at != std::string::npos && !had_password)
         wrong.replace(at, key.size(), file.empty() ? "the password that you typed" : file);
-    if (wrong.find("password") != std::string::npos) return wrong;
+    if (wrong.contains("password")) return wrong;
     return wrong + ". (A machine that shares a port with its BMC can't reach it, but other nodes can.)";
 }
 
@@ -111,8 +111,8 @@ reply<void> write_first_files(const context& c) {
         if (auto written = write_first_file(c, path, made); !written) return refusal(written.error().message);
     auto checked = check_without_daemon(c, read_files(c, {}));
     if (!is_set(checked, "ok"))
-        return tl::make_unexpected(call_error{exit_code::refused, "no cluster was made, and nothing was changed",
-                                              checked.dump(-1, ' ', false, json::error_handler_t::replace)});
+        return std::unexpected(call_error{exit_code::refused, "no cluster was made, and nothing was changed",
+                                          checked.dump(-1, ' ', false, json::error_handler_t::replace)});
     if (auto wrong = against_fencing(checked); !wrong.empty() && !c.given.force)
         return refusal(c.given.fence.empty() ? about_own_bmc(c, wrong, had_password) : wrong);
     if (auto key = made.add(c.around.config_dir + "/key", secret::new_key_text()); !key)

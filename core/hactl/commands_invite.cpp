@@ -100,7 +100,7 @@ private:
 // Returns -1 for a link, a FIFO, or the file of another user.
 int open_own_log(const std::string& path) {
     const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640);
-    struct stat info {};
+    struct stat info{};
     if (file < 0 ||
         (::fstat(file, &info) == 0 && S_ISREG(info.st_mode) && info.st_uid == ::geteuid() && info.st_nlink == 1))
         return file;
@@ -156,7 +156,7 @@ json invitation_of(const context& c, const cluster_config& cluster, std::uint16_
 reply<json> open_invitation(const context& c, bool anew) {
     if (sodium_init() < 0) return refusal("libsodium does not start");
     auto now = begin_change(c);
-    if (!now) return tl::make_unexpected(now.error());
+    if (!now) return std::unexpected(now.error());
     if (auto why = against_second_node(now->before.cluster); !why.empty()) return refusal("the cluster has " + why);
     auto path = run_dir(c) + "/invitation";
     runtime::unique_fd record(::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));

@@ -58,14 +58,14 @@ reply<json> ask_to_be_let_in(const context& c, const secret::key& token) {
             !bmc.empty())
             answer = ask_once(c, token, bmc);
     if (!answer || member(*answer, "files").contains("key")) return answer;
-    return tl::make_unexpected(
+    return std::unexpected(
         call_error{exit_code::refused, text_of(*answer, "error", "the answer has no key"), text_of(*answer, "data")});
 }
 
 bool is_plain(const std::string& name) {
     constexpr std::string_view folder = "packages/";
     auto last = name.starts_with(folder) ? name.substr(folder.size()) : name;
-    return !last.empty() && last.front() != '.' && last.find('/') == std::string::npos;
+    return !last.empty() && last.front() != '.' && !last.contains('/');
 }
 
 result<void> take_files(const context& c, const json& files) {
@@ -91,7 +91,7 @@ void warn_of_running_servers(const context& c) {
     program_looks looks;
     for (std::size_t i = 0; i < seen.size(); ++i) looks[c.around.node].seen[paths[i]] = seen[i];
     for (const auto& item : judge_programs(config, programs, looks))
-        if (item.message.find(" runs already on ") != std::string::npos) c.to.err("warning: " + item.message + '\n');
+        if (item.message.contains(" runs already on ")) c.to.err("warning: " + item.message + '\n');
 }
 
 // Until the others have taken this node in. After some seconds it shows what the node waits for.
@@ -108,7 +108,7 @@ result<void> come_in(const context& c, const std::string& advice = {}) {
         if (led && (state == "detached" || (caught_up && (state == "running" || state == "halted")))) return {};
         auto waited = std::chrono::steady_clock::now() - begin;
         auto why = text_of(status, "waiting", joined(member(status, "hints"), "; ").c_str());
-        if (why.find("kept running: restart the machine") != std::string::npos)
+        if (why.contains("kept running: restart the machine"))
             return fail("this machine has the key and the configuration, and comes in after a reboot. " + why);
         if (waited > 5s && told.empty() && !why.empty())
             c.to.err("hactl: still waiting: " + (told = why) + advice + '\n');

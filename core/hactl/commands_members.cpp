@@ -39,7 +39,7 @@ result<stonith_device> device_of_words(const invocation& given) {
     out.plugin = given.words[1];
     out.nodes = names_in(given.node);
     for (const auto& word : given.words)
-        if (word.find('\n') != std::string::npos) return fail("a name or a value can't have several lines");
+        if (word.contains('\n')) return fail("a name or a value can't have several lines");
     for (const auto& word : std::span(given.words).subspan(2)) {
         auto equals = word.find('=');
         if (equals == std::string::npos)

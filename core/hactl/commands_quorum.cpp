@@ -141,12 +141,12 @@ reply<json> fence_as_planned(const context& c, const std::string& node, const js
         const auto plan = plan_of_fence(c, node);
         auto wrong = against_fence(node, plan);
         if (wrong.empty() && tries == 1 && !may_cut_packages(c, node, plan)) wrong = "nothing was changed";
-        if (!wrong.empty()) return tl::make_unexpected(call_error{exit_code::refused, wrong, {}});
+        if (!wrong.empty()) return std::unexpected(call_error{exit_code::refused, wrong, {}});
         auto params = asked;
         const auto id = tries < last_try && c.given.plan_id.empty() ? text_of(plan, "plan_id") : "";
         if (!id.empty()) params["plan_id"] = id;
         auto fenced = perform(c, "node.fence", std::move(params));
-        if (fenced || id.empty() || fenced.error().message.find(id) == std::string::npos) return fenced;
+        if (fenced || id.empty() || !fenced.error().message.contains(id)) return fenced;
     }
 }
 
@@ -186,7 +186,7 @@ exit_code node_fence(context& c) {
     }
     auto fenced = fence_as_planned(c, node, asked);
     // The leader calls a proof broken when it still hears the node after twice the member_timeout.
-    auto known = fenced ? begin_change(c) : tl::make_unexpected(fenced.error());
+    auto known = fenced ? begin_change(c) : std::unexpected(fenced.error());
     auto watched = known ? 2 * known->before.cluster.member_timeout + 2s : 0us;
     if (known && !c.to.json) c.to.line("listening for " + age_text(watched.count()) + " whether it is really silent");
     for (auto end = std::chrono::steady_clock::now() + watched; fenced && std::chrono::steady_clock::now() < end;) {

@@ -99,7 +99,7 @@ private:
         std::string out;
         for (auto from = size - std::min(size, wanted); from < size;) {
             auto got = piece(node, own, log, from);
-            if (!got) return tl::make_unexpected(got.error());
+            if (!got) return std::unexpected(got.error());
             auto count = number_of(*got, "bytes").value_or(0);
             if (count <= 0) break;
             out += text_of(*got, "text");

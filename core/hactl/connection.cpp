@@ -25,8 +25,8 @@ using json = nlohmann::json;
 // A status of many packages stays far below; more is no answer of ours.
 constexpr std::size_t line_bytes_max = 64U << 20U;
 
-tl::unexpected<call_error> stop(exit_code code, std::string message) {
-    return tl::make_unexpected(call_error{code, std::move(message), {}});
+std::unexpected<call_error> stop(exit_code code, std::string message) {
+    return std::unexpected(call_error{code, std::move(message), {}});
 }
 
 // Why it may not run: that it was stopped, or the last error that it has written down, unless it came up or went on
@@ -41,15 +41,15 @@ std::string read_last_error() {
     int after = 0;
     for (std::string line; std::getline(log, line); ++after) {
         if (after == last_words) found.clear();
-        if (line.find(" error: ") != std::string::npos) {
+        if (line.contains(" error: ")) {
             found = "\nThe last error in /var/log/mainstay/mainstayd.log: " + line;
             after = 0;
         }
-        if (line.find(" info: asked to end") != std::string::npos) {
+        if (line.contains(" info: asked to end")) {
             found = "\nIt was stopped: " + line;
             after = last_words;  // what it does until it ends changes nothing
         }
-        if (line.find(" info: mainstayd on ") != std::string::npos) found.clear();
+        if (line.contains(" info: mainstayd on ")) found.clear();
     }
     return found;
 }
@@ -118,7 +118,7 @@ connection::~connection() {
     if (fd_ >= 0) ::close(fd_);
 }
 
-tl::expected<connection, call_error> connection::open(const std::string& path) {
+std::expected<connection, call_error> connection::open(const std::string& path) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.empty() || path.size() >= sizeof address.sun_path) {
@@ -146,7 +146,7 @@ tl::expected<connection, call_error> connection::open(const std::string& path) {
     return stop(exit_code::unreachable, message + "; is mainstay running on this node?" + last_error());
 }
 
-tl::expected<void, call_error> connection::send(const std::string& line) {
+std::expected<void, call_error> connection::send(const std::string& line) {
     std::string_view rest = line;
     while (!rest.empty()) {
         auto sent = ::send(fd_, rest.data(), rest.size(), MSG_NOSIGNAL);
@@ -157,7 +157,7 @@ tl::expected<void, call_error> connection::send(const std::string& line) {
     return {};
 }
 
-tl::expected<json, call_error> connection::receive(std::int64_t deadline_ms) {
+std::expected<json, call_error> connection::receive(std::int64_t deadline_ms) {
     std::size_t looked = 0;
     while (true) {
         auto end = unread_.find('\n', looked);
@@ -193,17 +193,17 @@ tl::expected<json, call_error> connection::receive(std::int64_t deadline_ms) {
     }
 }
 
-tl::expected<json, call_error> connection::call(const std::string& method, const json& params,
-                                                const std::function<void(const json&)>& progress,
-                                                std::int64_t limit_ms) {
+std::expected<json, call_error> connection::call(const std::string& method, const json& params,
+                                                 const std::function<void(const json&)>& progress,
+                                                 std::int64_t limit_ms) {
     auto id = ++last_id_;
     auto line = json{{"jsonrpc", "2.0"}, {"id", id}, {"method", method}, {"params", params}}.dump(
         -1, ' ', false, json::error_handler_t::replace);
     if (auto sent = send(line + '\n'); !sent) {
         // What was wrong may have been said before the end.
         auto last = receive(monotonic_ms() + 1000);
-        if (last && last->contains("error")) return tl::make_unexpected(error_of(last->at("error")));
-        return tl::make_unexpected(sent.error());
+        if (last && last->contains("error")) return std::unexpected(error_of(last->at("error")));
+        return std::unexpected(sent.error());
     }
     auto deadline = limit_ms == 0 ? 0 : monotonic_ms() + limit_ms;
     while (true) {
@@ -220,18 +220,18 @@ tl::expected<json, call_error> connection::call(const std::string& method, const
         // Without an id it answers a line that the server could not read: also ours, we sent no other.
         bool to_nobody = answered == message->end() || answered->is_null();
         if (!to_us && !to_nobody) continue;
-        if (auto error = message->find("error"); error != message->end()) return tl::make_unexpected(error_of(*error));
+        if (auto error = message->find("error"); error != message->end()) return std::unexpected(error_of(*error));
         if (auto result = message->find("result"); to_us && result != message->end()) return *result;
         return stop(exit_code::unconfirmed, "mainstayd gave neither a result nor an error");
     }
 }
 
-tl::expected<json, call_error> connection::next_event() {
+std::expected<json, call_error> connection::next_event() {
     while (true) {
         auto message = receive(0);
         if (!message) return message;
         auto method = message->find("method");
-        if (message->contains("error")) return tl::make_unexpected(error_of(message->at("error")));
+        if (message->contains("error")) return std::unexpected(error_of(message->at("error")));
         auto params = message->find("params");
         if (method != message->end() && *method == "event" && params != message->end()) return *params;
     }

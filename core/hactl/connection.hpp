@@ -29,11 +29,11 @@ public:
     connection& operator=(connection&&) = delete;
     ~connection();
 
-    [[nodiscard]] static tl::expected<connection, call_error> open(const std::string& path);
+    [[nodiscard]] static std::expected<connection, call_error> open(const std::string& path);
 
     // Sends a request and waits for its answer. `progress` sees the parameters of every progress
     // notification meanwhile. `limit_ms` 0 = as long as it takes.
-    [[nodiscard]] tl::expected<nlohmann::json, call_error> call(
+    [[nodiscard]] std::expected<nlohmann::json, call_error> call(
         const std::string& method, const nlohmann::json& params,
         const std::function<void(const nlohmann::json&)>& progress, std::int64_t limit_ms = 0);
 
@@ -41,12 +41,12 @@ public:
     void when_silent(std::function<void()> handler) { when_silent_ = std::move(handler); }
 
     // After `watch`: the parameters of the next event. An error when the stream ended.
-    [[nodiscard]] tl::expected<nlohmann::json, call_error> next_event();
+    [[nodiscard]] std::expected<nlohmann::json, call_error> next_event();
 
 private:
-    [[nodiscard]] tl::expected<void, call_error> send(const std::string& line);
+    [[nodiscard]] std::expected<void, call_error> send(const std::string& line);
     // One line without its end, waiting until `deadline_ms` of CLOCK_MONOTONIC (0 = for ever).
-    [[nodiscard]] tl::expected<nlohmann::json, call_error> receive(std::int64_t deadline_ms);
+    [[nodiscard]] std::expected<nlohmann::json, call_error> receive(std::int64_t deadline_ms);
 
     int fd_;
     std::string unread_;

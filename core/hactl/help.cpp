@@ -63,7 +63,7 @@ std::string called(const command& item) {
 std::vector<option_help> options_of(const command& item) {
     auto allowed = " socket json " + std::string(item.options) + ' ';
     auto all = all_options();
-    std::erase_if(all, [&](const auto& option) { return allowed.find(' ' + option.name + ' ') == std::string::npos; });
+    std::erase_if(all, [&](const auto& option) { return !allowed.contains(' ' + option.name + ' '); });
     return all;
 }
 
@@ -86,9 +86,7 @@ std::string options_text(const command& item) {
 
 // The codes that one command may end with, or all.
 std::string codes_text(const command* only = nullptr) {
-    auto takes = [only](std::string_view option) {
-        return only == nullptr || only->options.find(option) != std::string_view::npos;
-    };
+    auto takes = [only](std::string_view option) { return only == nullptr || only->options.contains(option); };
     bool offline =
         only != nullptr && (only->name == "arbitrator format" || only->name == "key new" || only->name == "node reset");
     std::string out;
@@ -129,7 +127,7 @@ std::vector<std::string> names_of(const surroundings& around, const char* what) 
     std::vector<std::string> out;
     auto connected = around.connect(around.default_socket);
     auto status =
-        connected ? connected->call("status", json::object(), {}, patience_ms) : tl::make_unexpected(connected.error());
+        connected ? connected->call("status", json::object(), {}, patience_ms) : std::unexpected(connected.error());
     if (!status) return out;
     for (const auto& item : member(*status, what)) out.push_back(text_of(item, "name"));
     return out;
@@ -200,9 +198,9 @@ std::string manual_page() {
 std::vector<std::string> words_for_argument(const surroundings& around, std::string_view argument) {
     std::vector<std::string> out;
     for (const auto& [word, what] : {std::pair{"PACKAGE", "packages"}, std::pair{"NODE", "nodes"}})
-        if (argument.find(word) != std::string_view::npos)
+        if (argument.contains(word))
             for (auto& known : names_of(around, what)) out.push_back(std::move(known));
-    if (argument.find("EVENT") != std::string_view::npos)
+    if (argument.contains("EVENT"))
         for (const auto& kind : event_kinds()) out.emplace_back(kind.name);
     return out;
 }
@@ -233,7 +231,7 @@ std::vector<std::string> completions(const surroundings& around, const std::vect
         for (const auto& option : options_of(*chosen)) found.insert("--" + option.name);
     } else if (chosen != nullptr) {
         // Its arguments, one after the other, as the table names them: PACKAGE [NODE].
-        std::size_t place = before.size() - (chosen->name.find(' ') == std::string_view::npos ? 1 : 2);
+        std::size_t place = before.size() - (!chosen->name.contains(' ') ? 1 : 2);
         std::istringstream names{std::string(chosen->arguments)};
         std::string name;
         for (std::size_t i = 0; i <= place && names >> name; ++i)

@@ -61,7 +61,7 @@ std::optional<secret::key> key_of_token(std::string_view written) {
     for (char c : written) {
         if (c == '-' || c == ' ') continue;
         auto small = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-        if (letters.find(small) == std::string_view::npos) return std::nullopt;
+        if (!letters.contains(small)) return std::nullopt;
         plain += small;
     }
     if (plain.size() != letters_of_token) return std::nullopt;
@@ -74,9 +74,9 @@ std::optional<secret::key> key_of_token(std::string_view written) {
 
 result<sealed_talk> sealed_talk::begin(int fd, const secret::key& token, bool asks) {
     auto own = secret::new_half();
-    if (auto sent = send_all(fd, secret::view_of(own.open)); !sent) return tl::make_unexpected(sent.error());
+    if (auto sent = send_all(fd, secret::view_of(own.open)); !sent) return std::unexpected(sent.error());
     auto theirs = receive_all(fd, own.open.size());
-    if (!theirs) return tl::make_unexpected(theirs.error());
+    if (!theirs) return std::unexpected(theirs.error());
     auto other = secret::key_from(*theirs);
     auto agreed = other ? secret::agree(token, own, *other) : std::nullopt;
     if (!agreed) return fail("the other end is no Mainstay");

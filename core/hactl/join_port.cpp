@@ -37,8 +37,8 @@ struct heard_question {
 
 result<heard_question> hear_question(int fd, const secret::key& token) {
     auto talk = sealed_talk::begin(fd, token, false);
-    auto text = talk ? talk->hear() : tl::make_unexpected(talk.error());
-    if (!text) return tl::make_unexpected(text.error());
+    auto text = talk ? talk->hear() : std::unexpected(talk.error());
+    if (!text) return std::unexpected(text.error());
     return heard_question{*talk, std::move(*text)};
 }
 
@@ -155,12 +155,12 @@ void serve_joins(int listener, const secret::key& token, const join_handlers& ha
 result<std::string> ask_inviter(const std::string& host, std::uint16_t port, const secret::key& token,
                                 const std::string& question, std::chrono::milliseconds answer_limit) {
     auto connected = connect_to(host, port);
-    if (!connected) return tl::make_unexpected(connected.error());
+    if (!connected) return std::unexpected(connected.error());
     limit_waiting(connected->get(), {});
     auto answer = std::async(std::launch::async, [&]() -> result<std::string> {
         auto talk = sealed_talk::begin(connected->get(), token, true);
-        auto said = talk ? talk->say(question) : tl::make_unexpected(talk.error());
-        return said ? talk->hear() : tl::make_unexpected(said.error());
+        auto said = talk ? talk->say(question) : std::unexpected(talk.error());
+        return said ? talk->hear() : std::unexpected(said.error());
     });
     const bool is_late = answer.wait_for(answer_limit) != std::future_status::ready;
     if (is_late) ::shutdown(connected->get(), SHUT_RDWR);  // ends that thread

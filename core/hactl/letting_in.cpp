@@ -156,7 +156,7 @@ json let_in(const context& c, const token_use& use, const json& question) {
         return said_no("the BMC, an interface or an address of this machine has a blank, a quote or a line break");
     if (auto wrong = against_clock(c, text_of(question, "facts")); !wrong.empty()) return said_no(wrong);
     auto status = ask_daemon(c, "status", json::object());
-    auto change = status ? begin_change(c) : tl::make_unexpected(status.error());
+    auto change = status ? begin_change(c) : std::unexpected(status.error());
     if (!change) return said_no("on " + c.around.node + ": " + change.error().message);
     if (!is_set(member(*status, "quorum"), "have"))
         return said_no("the cluster has no leader now, so nobody can join. hactl status on " + c.around.node +

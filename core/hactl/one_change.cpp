@@ -77,14 +77,14 @@ std::string without_node(const std::string& instance) { return instance.substr(0
 // These are the words of cluster::effects_on_packages().
 bool starts_a_part(const json& change) {
     const auto line = change.is_string() ? change.get<std::string>() : "";
-    auto has = [&line](const char* words) { return line.find(words) != std::string::npos; };
+    auto has = [&line](const char* words) { return line.contains(words); };
     return has(": starts service ") || has(": mounts file system ") || has(": activates ") || has(": adds address ") ||
            (has(": runs ") && line.ends_with(" start"));
 }
 
 bool stops_a_script(const json& change) {
     const auto line = change.is_string() ? change.get<std::string>() : "";
-    return line.find(": runs ") != std::string::npos && line.ends_with(" stop");
+    return line.contains(": runs ") && line.ends_with(" stop");
 }
 
 // Such a service counts its restarts from 0.
@@ -242,9 +242,9 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
 
 reply<one_change> begin_change(const context& c) {
     auto got = ask_daemon(c, "cluster.get", json::object());
-    if (!got) return tl::make_unexpected(got.error());
+    if (!got) return std::unexpected(got.error());
     if (is_set(*got, "hidden"))
-        return tl::make_unexpected(call_error{exit_code::denied, "only root may change the configuration", {}});
+        return std::unexpected(call_error{exit_code::denied, "only root may change the configuration", {}});
     auto parsed = parse_configuration(std::vector<named_text>{{"in force", text_of(*got, "text")}});
     if (!parsed.ok()) return refusal("this hactl can't read the configuration in force: " + to_text(parsed.found[0]));
     return one_change{parsed.config, text_of(*got, "id"), parsed.config};

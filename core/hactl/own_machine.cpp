@@ -104,7 +104,7 @@ std::string free_serial_port(const std::string& root) {
         bool real = name.starts_with("ttyUSB") ||
                     (name.starts_with("ttyS") && runtime::read_text(entry.path() / "type").text != "0\n");
         auto device = "/dev/" + name;
-        if (real && consoles.find(name + ' ') == std::string::npos && is_there(root + device)) ports.insert(device);
+        if (real && !consoles.contains(name + ' ') && is_there(root + device)) ports.insert(device);
     }
     return ports.empty() ? "" : *ports.begin();
 }
@@ -119,7 +119,7 @@ std::string first_ups(const std::string& root) {
 }  // namespace
 
 bool is_there(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     return ::lstat(path.c_str(), &info) == 0;
 }
 

@@ -62,14 +62,14 @@ std::string lack_of_protection(const json& status) {
         std::size_t with_next = 0;
         for (const auto& package : member(status, "packages")) {
             if (text_of(package, "node") != text_of(fault, "name") || text_of(package, "state") != "running") continue;
-            if (text_of(package, "name").find('@') != std::string::npos) continue;  // it belongs to its node
+            if (text_of(package, "name").contains('@')) continue;  // it belongs to its node
             ++packages;
             with_next += text_of(package, "next").empty() ? 0 : 1;
         }
         if (packages == 0 || with_next != packages) continue;
         // The packages of that node may fail over, and take the place of another one.
         const auto why = text_of(fault, "why");
-        const bool displaces = why.find(" would have to ") != std::string::npos;
+        const bool displaces = why.contains(" would have to ");
         return fmt::format("{} if node {} dies: {}", displaces ? "a package stays down" : "no failover",
                            text_of(fault, "name"), why);
     }
@@ -78,8 +78,7 @@ std::string lack_of_protection(const json& status) {
 
 // A monitoring system takes all after a bar for figures.
 std::string one_line(std::string text) {
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return c == '\n' || c == '|'; }, ' ');
+    std::replace_if(text.begin(), text.end(), [](char c) { return c == '\n' || c == '|'; }, ' ');
     return text;
 }
 
@@ -180,7 +179,7 @@ std::vector<std::string> things_under_way(const json& status) {
             "{} is still {} on {}{}", name, state, text_of(package, "node", "-"),
             took ? fmt::format("; once before, that took up to {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
         for (const auto& alarm : member(status, "alarms"))
-            if (auto text = text_of(alarm, "text"); text.find("package " + name + ' ') != std::string::npos)
+            if (auto text = text_of(alarm, "text"); text.contains("package " + name + ' '))
                 out.push_back(
                     (number_of(alarm, "since").value_or(now) < number_of(package, "since") ? "from before: " : "") +
                     text);

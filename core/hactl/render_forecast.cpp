@@ -78,7 +78,7 @@ std::string doubts_in(const json& forecast) {
     std::string out;
     for (const auto& entry : member(forecast, "entries"))
         if (text_of(entry, "kind") == "package_failed" && text_of(entry, "severity") == "warning" &&
-            out.find(text_of(entry, "text")) == std::string::npos)
+            !out.contains(text_of(entry, "text")))
             out += "The " + text_of(entry, "text") + ". ";
     return out;
 }

@@ -82,7 +82,7 @@ std::string render_plugins(const json& plugins, const console& to) {
         if (auto error = text_of(plugin, "error"); !error.empty()) {
             auto file = text_of(plugin, "file", "-");
             // The reason begins with the file when the loader gave it.
-            bool named = error.find(file) != std::string::npos;
+            bool named = error.contains(file);
             notes += to.paint("does not load  ", tone::bad);
             notes += (named ? error : fmt::format("{}: {}", file, error)) + '\n';
             continue;

@@ -164,8 +164,7 @@ int print_environment(const std::vector<std::string>& words, const surroundings&
     std::string lines;
     if (words.empty() || words.front() == own) {
         for (const auto& item : around.environment)
-            if ((item.starts_with("SG_") || item.starts_with("PEV_")) && item.find('\n') == std::string::npos)
-                lines += item + '\n';
+            if ((item.starts_with("SG_") || item.starts_with("PEV_")) && !item.contains('\n')) lines += item + '\n';
         lines += variable_in(around, attributes_variable);
     } else {
         auto package = package_in_force(words.front(), around);

@@ -71,7 +71,7 @@ constexpr std::array foreign_words{
 bool changes_something(std::string_view name) {
     constexpr std::string_view reading =
         " status watch explain simulate history report proof timing get list check info ";
-    return reading.find(fmt::format(" {} ", name.substr(name.find(' ') + 1))) == std::string_view::npos;
+    return !reading.contains(fmt::format(" {} ", name.substr(name.find(' ') + 1)));
 }
 
 // A word that reads is never a misspelt one that changes: only a single slip counts for those.

@@ -18,12 +18,12 @@ namespace mainstay::machine {
 
 // True if a process has the file open for writing. False also if we can't tell.
 [[nodiscard]] inline bool is_being_written(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return false;
     const int fd = ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
     if (fd < 0) return false;
     // The kernel refuses a read lease then. File servers also refuse it for other reasons.
-    struct statfs system {};
+    struct statfs system{};
     const bool is_remote = ::fstatfs(fd, &system) != 0 || system.f_type == NFS_SUPER_MAGIC ||
                            system.f_type == CIFS_SUPER_MAGIC || system.f_type == SMB2_SUPER_MAGIC;
     // A writer that comes while we have the lease causes a signal. SIGURG ends no process.

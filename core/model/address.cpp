@@ -36,7 +36,7 @@ std::optional<unsigned> prefix_of_netmask(const ip_address& mask) {
 std::optional<ip_address> parse_address(std::string_view text) {
     ip_address value;
     std::string copy(text);  // inet_pton wants a terminating zero
-    if (copy.find('\0') != std::string::npos) return std::nullopt;
+    if (copy.contains('\0')) return std::nullopt;
     if (inet_pton(AF_INET, copy.c_str(), value.octets.data()) == 1) return value;
     value.v6 = true;
     if (inet_pton(AF_INET6, copy.c_str(), value.octets.data()) == 1) return value;

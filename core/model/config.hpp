@@ -26,7 +26,7 @@ struct stonith_device : plugin_instance {
     std::uint32_t level = 0;
 
     [[nodiscard]] bool covers(const std::string& node) const {
-        return nodes.empty() || std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+        return nodes.empty() || std::ranges::contains(nodes, node);
     }
 };
 

@@ -186,7 +186,7 @@ struct package_config {
     }
     // Its node_name lines name the node, or there are none.
     [[nodiscard]] bool may_run_on(const std::string& node) const {
-        return nodes.empty() || std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+        return nodes.empty() || std::ranges::contains(nodes, node);
     }
     // Its failover policy asks at which site a node is.
     [[nodiscard]] bool by_site() const {

@@ -16,7 +16,7 @@ bool has_bmc_of_each(const stonith_device& device) {
 // Gives the node an address in the same network as `model`, an address of another node. False if it has none there.
 // The very same address is none: virtual machines behind a NAT all have one like that.
 bool add_address_like(node_config& node, const new_node& added, const network_interface& where,
-                      const std::string& model, std::vector<std::string> network_interface::*list) {
+                      const std::string& model, std::vector<std::string> network_interface::* list) {
     auto subnet = parse_subnet(model);
     for (const auto& item : added.addresses) {
         auto address = parse_address(item.address);

@@ -47,9 +47,7 @@ std::optional<part_kind> step_called(const std::string& name) {
     return std::nullopt;
 }
 
-bool has_step(const std::vector<part_kind>& list, part_kind step) {
-    return std::find(list.begin(), list.end(), step) != list.end();
-}
+bool has_step(const std::vector<part_kind>& list, part_kind step) { return std::ranges::contains(list, step); }
 
 // The step of the package that is called so.
 result<part_kind> step_of(const package_config& package, const std::vector<part_kind>& all, const std::string& name) {
@@ -92,13 +90,13 @@ result<std::vector<part_kind>> chosen_steps(const package_config& package, const
     auto list = all;
     if (!last.empty()) {
         auto step = step_of(package, all, last);
-        if (!step) return tl::make_unexpected(step.error());
+        if (!step) return std::unexpected(step.error());
         list.erase(std::find(list.begin(), list.end(), *step) + 1, list.end());
     }
     auto reached = list;
     for (const auto& name : without) {
         auto step = step_of(package, all, name);
-        if (!step) return tl::make_unexpected(step.error());
+        if (!step) return std::unexpected(step.error());
         bool counts = has_step(reached, *step) && (last.empty() || *step != reached.back());
         if (!counts)
             return fail(std::string(to_string(*step)) + " does not come before " +

@@ -41,7 +41,7 @@ void list_nothing(const package_config&, part_kind, std::vector<part>&) {}
 
 // The item of the configuration that a part stands for.
 template <class Item>
-const Item& item_of(const std::vector<Item>& items, std::string Item::*name, const part& wanted) {
+const Item& item_of(const std::vector<Item>& items, std::string Item::* name, const part& wanted) {
     auto found = std::find_if(items.begin(), items.end(), [&](const auto& item) { return item.*name == wanted.name; });
     MAINSTAY_ASSERT(found != items.end());
     return *found;
@@ -188,7 +188,7 @@ plugin_instance instance_of(const cluster_config& cluster, const package_config&
 std::vector<part> parts_only_in(const package_config& one, const package_config& other) {
     auto list = parts_of(one);
     auto known = parts_of(other);
-    std::erase_if(list, [&](const part& item) { return std::find(known.begin(), known.end(), item) != known.end(); });
+    std::erase_if(list, [&](const part& item) { return std::ranges::contains(known, item); });
     return list;
 }
 

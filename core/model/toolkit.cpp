@@ -62,7 +62,7 @@ bool may_be_assigned(std::string_view name) {
     bool is_name =
         !name.empty() && name.front() > '9' && name.find_first_not_of(name_letters) == std::string_view::npos;
     return is_name && !name.starts_with("LD_") && !name.starts_with("BASH") &&
-           std::find(of_the_shell.begin(), of_the_shell.end(), name) == of_the_shell.end();
+           !std::ranges::contains(of_the_shell, name);
 }
 
 std::string quoted_for_shell(std::string_view value) {
@@ -77,14 +77,11 @@ std::string quoted_for_shell(std::string_view value) {
 
 std::string toolkit_of(std::string_view name) {
     for (const char* family : {"tkit", "ecmt", "nfs", "sgesap"})
-        if (name.find('/') != std::string_view::npos && same_word(name.substr(0, name.find('/')), family))
-            return family;
+        if (name.contains('/') && same_word(name.substr(0, name.find('/')), family)) return family;
     return {};
 }
 
-bool is_script_of(const std::string& toolkit, std::string_view path) {
-    return path.find('/' + toolkit + '/') != std::string_view::npos;
-}
+bool is_script_of(const std::string& toolkit, std::string_view path) { return path.contains('/' + toolkit + '/'); }
 
 std::string attributes_of(const package_config& package) {
     auto is_wanted = [](const parsing::keyword& row) {

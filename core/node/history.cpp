@@ -27,7 +27,7 @@ trace_kind trace_in(const happened& item) {
         if (name == each) return trace_kind::fence;
     // Any user with a role can be refused again and again, and a monitor may set its resource every second.
     const bool is_frequent = name == "access_refused" || name == "resource_set";
-    return item.actor.find('@') != std::string::npos && !is_frequent ? trace_kind::command : trace_kind::none;
+    return item.actor.contains('@') && !is_frequent ? trace_kind::command : trace_kind::none;
 }
 
 }  // namespace

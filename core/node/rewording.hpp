@@ -18,7 +18,7 @@ public:
                               time_point now) {
         constexpr duration first_pause{2'000'000};
         constexpr duration longest_pause{3'600'000'000};
-        if (logged.find(reason) != std::string::npos) return false;
+        if (logged.contains(reason)) return false;
         auto& last = reports_[subject];
         if (last.reason == reason || now < last.when + last.pause) return false;
         last = {reason, now, std::clamp(2 * last.pause, first_pause, longest_pause)};

@@ -23,14 +23,14 @@ std::optional<wall_time> time_of(const consensus::entry& entry) {
 }  // namespace
 
 // The clocks of two leaders may differ. The replay stops at the first entry after `when`, whatever follows.
-tl::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied, wall_time when) {
+std::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied, wall_time when) {
     cluster::state now;
     const auto& taken = log.snapshot();
     if (taken.index.value > 0) {
         auto body = decode<snapshot_body>(taken.data);
         bool whole = body && cluster::complete(body->state, nullptr);
         auto oldest = body && !body->history.empty() ? body->history.back().when : wall_time{};
-        if (!whole || when < oldest) return tl::unexpected(oldest);
+        if (!whole || when < oldest) return std::unexpected(oldest);
         now = std::move(body->state);
     }
     while (now.applied < applied) {
@@ -38,7 +38,7 @@ tl::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log
         const auto& entry = log.at(next);
         auto said = time_of(entry);
         if (said && when < *said) {
-            if (!now.formed()) return tl::unexpected(*said);
+            if (!now.formed()) return std::unexpected(*said);
             break;
         }
         cluster::apply(now, next, entry);

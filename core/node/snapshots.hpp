@@ -19,7 +19,7 @@ struct snapshot_body {
 
 // Rebuilds the state at `when` from the log up to `applied`, by the times in the entries. If the log does not reach
 // back so far, the error is the time of its oldest state.
-[[nodiscard]] tl::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied,
-                                                               wall_time when);
+[[nodiscard]] std::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied,
+                                                                wall_time when);
 
 }  // namespace mainstay::node

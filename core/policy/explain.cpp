@@ -259,7 +259,7 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
                 (now.maintained->by.reason.empty() ? "" : " (" + now.maintained->by.reason + ")");
     // The reason of its start may mention the pin already.
     const auto* pin = state.find_pin(package);
-    if (pin != nullptr && told.find(pin_text(state, *pin)) == std::string::npos) told += "; " + pin_text(state, *pin);
+    if (pin != nullptr && !told.contains(pin_text(state, *pin))) told += "; " + pin_text(state, *pin);
     if (pin != nullptr && now.active() && pin->node != now.owner)
         told += ", where it starts next: hactl package move " + package + ' ' + state.node_name(pin->node);
     auto detached = now.active() ? state.detached.find(now.owner) : state.detached.end();

@@ -48,7 +48,7 @@ namespace {
 // A cluster that has just been formed: all nodes are up, and nothing runs yet.
 result<std::pair<cluster::state, outset>> just_formed(const std::string& canonical) {
     auto config = cluster::parse_canonical(canonical);
-    if (!config) return tl::make_unexpected(config.error());
+    if (!config) return std::unexpected(config.error());
     cluster::state state;
     cluster::found_cluster founding{cluster_id{1}, {canonical, {}}};
     outset from;
@@ -103,7 +103,7 @@ void put_as_described(const cluster::state& state, cluster::package_state& item,
 
 result<forecast> foresee_first(const std::string& canonical, const std::vector<happening>& then) {
     auto formed = just_formed(canonical);
-    if (!formed) return tl::make_unexpected(formed.error());
+    if (!formed) return std::unexpected(formed.error());
     std::vector<happening> all{nothing_new{}};
     all.insert(all.end(), then.begin(), then.end());
     return forecaster(formed->first, formed->second).run(all);
@@ -111,7 +111,7 @@ result<forecast> foresee_first(const std::string& canonical, const std::vector<h
 
 result<forecast> foresee_described(const described& told) {
     auto formed = just_formed(told.canonical);
-    if (!formed) return tl::make_unexpected(formed.error());
+    if (!formed) return std::unexpected(formed.error());
     auto& state = formed->first;
     for (auto& [id, node] : state.nodes) node.halted = told.nodes_down.contains(node.name);
     for (auto& [id, subnets] : state.subnets)

@@ -24,7 +24,7 @@ std::string server_started_outside(const cluster::state& state, const package_co
     for (const auto& [id, other] : state.nodes) {
         const auto alarm = state.alarms.find(cluster::stray_alarm(config.name, other.name));
         if (alarm == state.alarms.end() || !cluster::tells_of_stray_server(alarm->second.text)) continue;
-        auto says = [&alarm](const char* words) { return alarm->second.text.find(words) != std::string::npos; };
+        auto says = [&alarm](const char* words) { return alarm->second.text.contains(words); };
         const bool can_take_over =
             !says(cluster::stray_service) && !says(cluster::outside_of_systemd) && !says(cluster::and_its_server);
         if (can_take_over && id == node) return {};

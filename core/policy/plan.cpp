@@ -221,8 +221,8 @@ bool plan::would_strand(std::size_t index) const {
         if (!beside) return false;
         const auto& list = all_[other].of->list;
         return std::none_of(item.of->list.begin(), item.of->list.end(), [&](node_id node) {
-            return !weak(node) && std::find(list.begin(), list.end(), node) != list.end() &&
-                   node_takes(all_[other], node) && node_takes(item, node);
+            return !weak(node) && std::ranges::contains(list, node) && node_takes(all_[other], node) &&
+                   node_takes(item, node);
         });
     });
 }
@@ -389,7 +389,7 @@ bool plan::harms_in_vain() {
         // A unit may start without one of its parts, and that is better than no failover.
         auto why = moves(index) ? cluster::why_unfit(*state_, all_[index].name(), trial_.at[index]) : "";
         // The packages that make room may free a port.
-        const bool may_get_port = !all_[index].may_stay() && why.find(cluster::needs_port) != std::string::npos;
+        const bool may_get_port = !all_[index].may_stay() && why.contains(cluster::needs_port);
         return !why.empty() && !why.ends_with(lack_remedy) && !may_get_port;
     });
     if (unfit == trial_.order.end()) return false;
@@ -585,7 +585,7 @@ bool plan::fits(std::size_t index, node_id node) {
     // A package that is down starts only on the node that it will have once the lost nodes are proven dead.
     bool elsewhere = leave_out_unproven_ && !item.now->active() && item.only_at != node;
     if (elsewhere) return refuse(index, node, refusal::kind::not_listed);
-    if (std::find(list.begin(), list.end(), node) == list.end()) return refuse(index, node, refusal::kind::not_listed);
+    if (!std::ranges::contains(list, node)) return refuse(index, node, refusal::kind::not_listed);
     if (!stays && strays(item, node)) return refuse(index, node, refusal::kind::site);
     if (!node_takes(item, node)) return refuse(index, node, refusal::kind::node);
     trial_.put(index, node);

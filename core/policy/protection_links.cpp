@@ -97,7 +97,7 @@ std::string examiner::why_waits_without_carrier(node_id node) const {
     for (const auto& link : effective_links(cluster))
         if (switch_of(cluster, link, state_.node_name(node)) != without_.network_switch) return {};
     for (const auto& [name, item] : state_.packages)
-        if (item.active() && item.owner != node && name.find('@') == std::string::npos &&
+        if (item.active() && item.owner != node && !name.contains('@') &&
             state_.nodes.at(item.owner).watchdog.count() == 0)
             return "a node without any heartbeat link fences nobody, " + name + " would wait";
     return {};

@@ -143,7 +143,7 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         loses_any = loses_any || now_.present.contains(item.owner);
         // An instance of a multi-node package belongs to its node. A package that waits already is not this fault's
         // doing.
-        if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
+        if (name.contains('@') || !now_.present.contains(item.owner)) continue;
         auto owner = state_.node_name(item.owner);
         if (auto runs = unmissed(item.owner); !runs.empty()) return runs;
         if (!provable(owner, left) && is_doubted_for_another(owner))
@@ -268,7 +268,7 @@ void examiner::cut_subnets(cluster::state& after, const std::set<node_id>& left,
             if (cut(node, subnet)) seen.up = false;
     for (auto& [name, item] : after.packages) {
         const auto* config = after.find_package(name);
-        if (!item.active() || config == nullptr || name.find('@') != std::string::npos) continue;
+        if (!item.active() || config == nullptr || name.contains('@')) continue;
         const auto& watched = config->monitored_subnets;
         node_id owner = item.owner;
         bool leaves =

@@ -24,7 +24,7 @@ std::string start_in_doubt(const cluster::state& state, const std::string& moved
 }
 
 bool is_adding_a_part(const cluster::state& state, const std::string& package) {
-    return cluster::slow_step_warning(state, package).find(which_is_new) != std::string::npos;
+    return cluster::slow_step_warning(state, package).contains(which_is_new);
 }
 
 std::string stranded_follower(const cluster::state& state, const std::string& package, node_id node) {
@@ -58,8 +58,7 @@ bool may_find_mount_point_busy(const cluster::state& state, const std::string& p
 
 std::string copy_of_service_on(const cluster::state& state, const std::string& package, node_id node) {
     const auto alarm = state.alarms.find(cluster::stray_alarm(package, state.node_name(node)));
-    const bool tells =
-        alarm != state.alarms.end() && alarm->second.text.find(cluster::stray_service) != std::string::npos;
+    const bool tells = alarm != state.alarms.end() && alarm->second.text.contains(cluster::stray_service);
     return tells ? alarm->second.text : "";
 }
 

@@ -158,7 +158,7 @@ result<configuration> read_initial(const std::string& config_dir) {
 }
 
 std::string stamp_of_initial(const std::string& config_dir) {
-    struct stat info {};
+    struct stat info{};
     if (::stat((config_dir + "/cluster.conf").c_str(), &info) != 0) return {};
     return std::to_string(info.st_ino) + " " + std::to_string(info.st_size) + " " +
            std::to_string(info.st_mtim.tv_sec) + "." + std::to_string(info.st_mtim.tv_nsec);

@@ -210,11 +210,11 @@ private:
         if (auto kept = keep_needed_rights(); !kept)
             log_line("warning", "this daemon has more rights than it needs: " + kept.error().message);
         auto keys = read_cluster_keys(options_.config_dir);
-        if (!keys) return tl::make_unexpected(keys.error());
+        if (!keys) return std::unexpected(keys.error());
         auto kernel = read_file("/proc/sys/kernel/random/boot_id");
-        if (!kernel) return tl::make_unexpected(kernel.error());
+        if (!kernel) return std::unexpected(kernel.error());
         auto opened = store::open(options_.state_dir, *kernel);
-        if (!opened) return tl::make_unexpected(opened.error());
+        if (!opened) return std::unexpected(opened.error());
         store_ = std::move(*opened);
         // Pages are locked as they are touched: a small daemon stays small.
         if (::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0)
@@ -239,7 +239,7 @@ private:
 
     result<void> open_admin_socket() {
         auto admin = admin_server::open(loop_, admin_socket(), *this);
-        if (!admin) return tl::make_unexpected(admin.error());
+        if (!admin) return std::unexpected(admin.error());
         admin_ = std::move(*admin);
         admin_->start_doors_with([this] {
             door_ = new_host_request();
@@ -668,7 +668,7 @@ private:
     [[nodiscard]] std::string log_for_scripts(const std::string& file) const {
         bool is_ours = file.starts_with(options_.log_dir + '/') ||
                        file.starts_with(std::string(serviceguard::conf_directory) + '/');
-        return is_ours && file.find("/../") == std::string::npos ? file : "/dev/stderr";
+        return is_ours && !file.contains("/../") ? file : "/dev/stderr";
     }
     // A script sources SG_UTILS, so another node must not choose it for a validation.
     void run_script(node::run_process item) {
@@ -724,7 +724,7 @@ private:
         handlers.done(item);
     }
     void act(const node::happened& item) {
-        auto person = item.actor.find('@') == std::string::npos ? "" : " (" + item.actor + ')';
+        auto person = !item.actor.contains('@') ? "" : " (" + item.actor + ')';
         log_line(item.severity, "log " + std::to_string(item.index.value) + ": " + item.text + person);
         if (item.event == "self_reset" && item.node == options_.node) guard::forget_reset_note(options_.state_dir);
         if (item.event == "key_changed") key_change_->written_down(item.details);

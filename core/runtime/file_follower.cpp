@@ -23,7 +23,7 @@ std::int64_t clock_ns(clockid_t which) {
 
 // A date in the future comes from a clock that was wrong, and says nothing.
 bool was_written_since(const std::string& path, std::int64_t since_ns) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) != 0 || info.st_mtim.tv_nsec == own_nanoseconds) return false;
     auto written = nanoseconds_of(info.st_mtim);
     return written >= since_ns && written <= clock_ns(CLOCK_REALTIME);
@@ -40,7 +40,7 @@ struct followed {
 std::vector<chapter> removed_chapters(const std::vector<named_text>& files, const configuration& after) {
     std::vector<chapter> out;
     for (const auto& file : files) {
-        struct stat info {};
+        struct stat info{};
         if (::stat(file.name.c_str(), &info) != 0 || info.st_mtim.tv_nsec != own_nanoseconds) continue;
         for (auto& item : chapters_of(file))
             if (!item.name.empty() && find_package(after, item.name) == nullptr) out.push_back(std::move(item));

@@ -141,7 +141,7 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
         const auto& [config, where, keyword, has_address] = instances[i];
         if (!trials[i].refused.empty())
             found.push_back({problem::level::error, where, keyword, trials[i].refused, {}, {}});
-        if (std::find(absent.begin(), absent.end(), trials[i].on) != absent.end())
+        if (std::ranges::contains(absent, trials[i].on))
             found.push_back({problem::level::error,
                              where,
                              keyword,

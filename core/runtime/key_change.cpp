@@ -48,7 +48,7 @@ bool is_outdated(const std::string& next_file, const std::string& key_file, cons
 
 // 0 if there is no such file.
 duration age_of(const std::string& file) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(file.c_str(), &info) != 0) return {};
     return std::chrono::seconds(std::max<std::int64_t>(::time(nullptr) - info.st_mtime - 1, 0));
 }
@@ -70,7 +70,7 @@ std::string present_key_text(const std::string& config_dir) {
 
 result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     auto key = secret::read_key_file(config_dir + "/key");
-    if (!key) return tl::make_unexpected(key.error());
+    if (!key) return std::unexpected(key.error());
     cluster_keys out{*key, {}};
     auto next = config_dir + "/key.next";
     if (::access(next.c_str(), F_OK) != 0) return out;
@@ -79,7 +79,7 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
         return out;
     }
     auto read = secret::read_key_file(next);
-    if (!read) return tl::make_unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
     if (is_key_file_retired(config_dir + "/key")) return cluster_keys{*read, {}};
     out.next = *read;
     out.next_age = age_of(next);
@@ -109,7 +109,7 @@ std::string outdated_key(const std::deque<node::happened>& history, const std::s
 
 void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {
     if (asker_) return tell.changed(fail("the key is being changed already"));
-    if (auto stored = store_key_in_use(); !stored) return tell.changed(tl::make_unexpected(stored.error()));
+    if (auto stored = store_key_in_use(); !stored) return tell.changed(std::unexpected(stored.error()));
     asker_ = std::move(tell);
     nodes_ = nodes;
     fresh_ = secret::new_key();
@@ -163,7 +163,7 @@ void key_change::spread(const key_spread_end& item) {
                          " in 15 s that it has the new one. To leave a node out: --without NODE"));
     auto kept = store_next(fresh_);
     if (kept) kept = keep();
-    if (!kept) return done(tl::make_unexpected(kept.error()));
+    if (!kept) return done(std::unexpected(kept.error()));
     asker_ = std::move(asker);
     links_.use_next_key(nodes_);  // the others hear it, and do the same
     done(secret::name_of(fresh_));

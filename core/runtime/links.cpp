@@ -326,11 +326,11 @@ result<std::unique_ptr<links::link>> links::worker::make(const cluster_config& c
     setup.own_node = name;
     for (const auto& param : config.params) setup.params[param.name] = param.value;
     auto library = library_of(config.plugin);
-    if (!library) return tl::make_unexpected(library.error());
+    if (!library) return std::unexpected(library.error());
     std::vector<std::string> names;
     for (const auto& end : wanted.ends) {
         // The plugin tells its ends apart by name.
-        bool second = std::find(names.begin(), names.end(), end.node) != names.end();
+        bool second = std::ranges::contains(names, end.node);
         plugin::node_values values{end.node + (second ? " (former)" : ""), {}};
         for (const auto& param : end.params) values.params[param.name] = param.value;
         setup.nodes.push_back(std::move(values));
@@ -342,7 +342,7 @@ result<std::unique_ptr<links::link>> links::worker::make(const cluster_config& c
     };
     callbacks.post = [](plugin::severity, std::string_view, const plugin::field_map&) {};
     auto made = plugin::heartbeat_link::create(std::move(*library), setup, callbacks);
-    if (!made) return tl::make_unexpected(made.error());
+    if (!made) return std::unexpected(made.error());
     auto timing = timing_of(cluster, config);
     auto fresh = std::make_unique<link>(link{config, std::move(names), {}, text_of(cluster, wanted), std::move(*made)});
     fresh->beat_period = timing.beat_period;

@@ -31,13 +31,13 @@ std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links
 }
 
 bool links::worker::has_brought(const link& on, const std::string& peer, time_point now,
-                                time_point peer_record::*what) {
+                                time_point peer_record::* what) {
     auto found = on.peers.find(peer);
     return found != on.peers.end() && found->second.*what >= now - 4 * on.beat_period - duration{1'000'000};
 }
 
 // A link that passes only pings would not keep the peer alive. So while some link brings its beats, only beats count.
-time_point peer_record::*links::worker::sign_of_life(const std::string& peer, time_point now) const {
+time_point peer_record::* links::worker::sign_of_life(const std::string& peer, time_point now) const {
     auto beats = [&](const auto& on) { return has_brought(*on, peer, now, &peer_record::beat); };
     return std::any_of(list.begin(), list.end(), beats) ? &peer_record::beat : &peer_record::heard;
 }

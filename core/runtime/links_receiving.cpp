@@ -89,7 +89,7 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
     sealing.expect_echoes_within(longest_round_trip());
     auto heard = sealing.hear(datagram, now, from.slow, from.names);
     if (!heard) return note_unreadable(from, now);
-    if (std::find(from.names.begin(), from.names.end(), heard->sender) == from.names.end()) {
+    if (!std::ranges::contains(from.names, heard->sender)) {
         auto has_it = [&heard](const auto& on) { return !ends_of(*on, heard->sender).empty(); };
         constexpr std::size_t unlisted_max = 64;
         if (std::any_of(list.begin(), list.end(), has_it) || unlisted.size() >= unlisted_max) return;

@@ -191,8 +191,8 @@ struct links::worker {
     void ping(time_point now);
     void probe(link& on);
     [[nodiscard]] static bool has_brought(const link& on, const std::string& peer, time_point now,
-                                          time_point peer_record::*what = &peer_record::heard);
-    [[nodiscard]] time_point peer_record::*sign_of_life(const std::string& peer, time_point now) const;
+                                          time_point peer_record::* what = &peer_record::heard);
+    [[nodiscard]] time_point peer_record::* sign_of_life(const std::string& peer, time_point now) const;
     [[nodiscard]] bool is_dead(link& item, time_point now) const;
     [[nodiscard]] bool comes_only_by_new_links(const std::string& peer, time_point now) const;
     void tell_faults(time_point at);

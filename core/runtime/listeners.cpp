@@ -33,7 +33,7 @@ using holders_by_group = std::map<std::uint64_t, listener>;
 // The kernel's number of a group is the inode of its directory. A unit with Delegate= has groups below its own, and its
 // user can make any number of them.
 void add_group(const std::filesystem::path& directory, const listener& holder, holders_by_group& all, int& left) {
-    struct stat info {};
+    struct stat info{};
     if (--left < 0 || ::stat(directory.c_str(), &info) != 0) return;
     all[info.st_ino] = holder;
     if (info.st_nlink <= 2) return;  // it has no directories

@@ -30,7 +30,7 @@ constexpr int early_port_looks = 3;
 
 // In nanoseconds; 0 if there is no such file.
 std::int64_t change_time_of(const std::string& file) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(file.c_str(), &info) == 0 ? info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec : 0;
 }
 

@@ -54,7 +54,7 @@ std::string report_of_machine(const std::string& log_dir, const std::string& log
     if (log.empty()) return facts_of_machine(log_dir);
     if (log.find_first_of(std::string_view("/\0", 2)) != std::string::npos || !log.ends_with(".log")) return {};
     unique_fd file(::open((log_dir + '/' + log).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    struct stat info {};
+    struct stat info{};
     if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode) || info.st_nlink != 1) return {};
     std::string out(log_piece_bytes, '\0');
     auto got = ::pread(file.get(), out.data(), out.size(), static_cast<off_t>(offset));

@@ -103,7 +103,7 @@ result<guard::place> place_to_write(const std::string& path) {
 
 result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
     const auto place = place_to_write(path);
-    if (!place) return tl::make_unexpected(place.error());
+    if (!place) return std::unexpected(place.error());
     auto target = "/proc/self/fd/" + std::to_string(place->directory.get()) + '/' + place->name;
     auto fresh = target + ".XXXXXX";
     unique_fd file(::mkostemp(fresh.data(), O_CLOEXEC));
@@ -121,7 +121,7 @@ result<void> replace_file(const std::string& path, std::string_view text, unsign
 }
 
 result<void> change_file(const file_change& change) {
-    struct stat info {};
+    struct stat info{};
     if (::lstat(change.file.c_str(), &info) == 0) {
         auto kept = change.file + (change.unapplied ? ".unapplied" : ".former");
         for (int number = 2; change.unapplied && ::lstat(kept.c_str(), &info) == 0; ++number)

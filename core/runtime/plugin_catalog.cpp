@@ -71,7 +71,7 @@ bool hear_all(int socket, bytes& said) {
 // Starts the program, and waits for its end.
 result<bytes> answer_of(std::vector<std::string> words, const bytes& question) {
     auto host = start_host(std::move(words));
-    if (!host) return tl::make_unexpected(host.error());
+    if (!host) return std::unexpected(host.error());
     const auto& [pid, ours] = *host;
     bytes said;
     bool asked = send_all(ours.get(), question) && ::shutdown(ours.get(), SHUT_WR) == 0;
@@ -121,14 +121,14 @@ std::string usual_plugin_dir() {
 
 result<plugin_list> describe_plugins(const std::string& host_program, const std::string& directory) {
     auto said = answer_of({host_program, "--describe", directory, "--fd", "0"}, {});
-    if (!said) return tl::make_unexpected(said.error());
+    if (!said) return std::unexpected(said.error());
     return list_told(*said, host_program);
 }
 
 result<std::vector<plugin::trial>> try_plugins(const std::string& host_program,
                                                const std::vector<plugin::instance_config>& instances) {
     auto said = answer_of({host_program, "--try", "--fd", "0"}, plugin::encode_instances(instances));
-    if (!said) return tl::make_unexpected(said.error());
+    if (!said) return std::unexpected(said.error());
     return trials_told(*said, host_program, instances.size());
 }
 

@@ -64,7 +64,7 @@ std::uint64_t unguessable() {
     return number;
 }
 
-bool is_of_a_package(const std::string& instance) { return instance.find('/') != std::string::npos; }
+bool is_of_a_package(const std::string& instance) { return instance.contains('/'); }
 
 }  // namespace
 

@@ -25,7 +25,7 @@ public:
         std::istringstream words(question.substr(node::ports_prefix.size()));
         words >> package_;
         for (std::string unit; words >> unit;)
-            if (unit.find('/') == std::string::npos) units_.merge(family_of(unit));
+            if (!unit.contains('/')) units_.merge(family_of(unit));
     }
     [[nodiscard]] bool has(const listener& item) const {
         return item.package.empty() ? units_.contains(item.unit) : item.package == package_;

@@ -42,13 +42,13 @@ void printed_secrets::follow(const cluster::state& state) {
     values_ = found_;
     if (values_.empty()) return;
     auto shown = print_without_secrets(state.config);
-    std::erase_if(values_, [&shown](const auto& value) { return shown.find(value) != std::string::npos; });
+    std::erase_if(values_, [&shown](const auto& value) { return shown.contains(value); });
 }
 
 // These three plugins name processes, directories, units and ports. Their own words have no password.
 void printed_secrets::plugin_is_called(const node::call_plugin& call) {
-    if (units_.contains(call.instance) || call.instance.find("/filesystem /") != std::string::npos ||
-        call.instance.find("/address ") != std::string::npos)
+    if (units_.contains(call.instance) || call.instance.contains("/filesystem /") ||
+        call.instance.contains("/address "))
         quoting_.insert(call.request);
 }
 

@@ -115,7 +115,7 @@ void processes::run_host(request_id request, const std::string& instance, std::v
     out.log_file = std::move(log_file);
     out.wants_socket = true;
     // PACKAGE/RESOURCE; addresses and storage have two words there, and leave no servers.
-    bool resource = instance.find('/') != std::string::npos && instance.find(' ') == std::string::npos;
+    bool resource = instance.contains('/') && !instance.contains(' ');
     if (resource) out.serves = instance;
     client_.send(out);
 }

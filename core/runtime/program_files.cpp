@@ -45,8 +45,8 @@ namespace {
 
 // False for a mount point, because the package may take that mount over.
 bool has_own_files(const std::string& directory) {
-    struct stat own {};
-    struct stat above {};
+    struct stat own{};
+    struct stat above{};
     std::error_code unreadable;
     return ::stat(directory.c_str(), &own) == 0 && ::stat((directory + "/..").c_str(), &above) == 0 &&
            own.st_dev == above.st_dev &&
@@ -117,7 +117,7 @@ program_seen as_script(const std::string& text, program_seen seen) {
 
 // A file of another user is not read: that user could make the look slow, and so switch off the check of all packages.
 program_seen look_at_file(const std::string& path, bool is_roots) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
     if (S_ISDIR(info.st_mode)) return {program_seen::kind::no_file, EISDIR, false, {}};
     if (!S_ISREG(info.st_mode))
@@ -202,7 +202,7 @@ program_seen look_at_user(const std::string& asked) {
 
 // The guard adds its own directory to the PATH. A link there may lead to a file system that is mounted later.
 program_seen look_for_shell(const std::string& need) {
-    struct stat info {};
+    struct stat info{};
     bool is_there = false;
     if (need.starts_with('/')) {
         is_there = ::stat(need.c_str(), &info) == 0 ? S_ISDIR(info.st_mode) : errno != ENOENT;
@@ -225,7 +225,7 @@ program_seen look_at_commands(const std::string& unit, units::timely_systemd& sy
 program_seen ask_about_unit(const std::string& unit, units::timely_systemd& systemd) {
     const auto known = units::others_of_family(systemd, unit);
     auto seen = look_at_unit(unit, known);
-    if (seen.digest.find(" Part=") == std::string::npos) return seen;
+    if (!seen.digest.contains(" Part=")) return seen;
     auto is_unread = [&](const std::string& name) {
         return name != unit && !known.contains(name) && !systemd.settings_of(name).one("NeedDaemonReload").empty();
     };

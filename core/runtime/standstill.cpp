@@ -29,7 +29,7 @@ std::optional<std::int64_t> seconds_in(int file) {
 bool is_virtual_machine() {
     std::ifstream processors("/proc/cpuinfo");
     for (std::string line; std::getline(processors, line);)
-        if (line.starts_with("flags")) return line.find(" hypervisor") != std::string::npos;
+        if (line.starts_with("flags")) return line.contains(" hypervisor");
     return false;
 }
 

@@ -210,11 +210,11 @@ result<std::unique_ptr<store>> store::open(const std::string& directory, const s
     auto room = take_room(db.handle, path);
     if (!room) made->identity_.cramped = "the disk of " + directory + " has too little room: " + room.error().message;
     auto mark = mark_file::open(path + "-mark");
-    if (!mark) return tl::make_unexpected(mark.error());
+    if (!mark) return std::unexpected(mark.error());
     made->mark_ = std::move(*mark);
     auto known = made->read_identity(kernel_boot);
     if (!known) return fail(path + ": " + known.error().message);
-    if (auto kept = sync_directory(directory); !kept) return tl::make_unexpected(kept.error());
+    if (auto kept = sync_directory(directory); !kept) return std::unexpected(kept.error());
     made->files_ = store_files(path);
     return made;
 }
@@ -347,7 +347,7 @@ void store::look_at_files() {
 
 result<void> store::put_copy_in_place() {
     const auto name = files_.begin_copy();
-    if (!name) return tl::make_unexpected(name.error());
+    if (!name) return std::unexpected(name.error());
     if (auto written = database().fill(*name, database_->rows, transactions_); !written) {
         for (const char* ending : {"", "-wal"}) (void)::unlink((*name + ending).c_str());
         return written;
@@ -363,7 +363,7 @@ result<void> store::go_on_with_copy() {
     const auto path = files_.path();
     auto copy = std::make_unique<database>();
     auto mark = mark_file::open(path + "-mark");
-    auto opened = mark ? copy->open(path) : tl::make_unexpected(mark.error());
+    auto opened = mark ? copy->open(path) : std::unexpected(mark.error());
     store_files files(path);
     if (opened && (!copy->compare_sum(transactions_) || copy->rows.sum() != database_->rows.sum()))
         opened = fail("somebody has changed the new files at once");

@@ -27,7 +27,7 @@ std::int64_t written_ns_of(const struct stat& info) {
 // SQLite is not asked: it would mix our journal into that file.
 bool is_locked_by_another(const std::string& file) {
     const guard::unique_fd opened(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-    struct flock whole {};
+    struct flock whole{};
     whole.l_type = F_WRLCK;
     return opened && ::fcntl(opened.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }
@@ -36,8 +36,8 @@ bool is_locked_by_another(const std::string& file) {
 
 // A directory with a wrong owner hides its files. That has a remedy of its own.
 bool store_files::file::has_its_name() const {
-    struct stat named {};
-    struct stat own {};
+    struct stat named{};
+    struct stat own{};
     if (::stat(name.c_str(), &named) != 0) return errno == EACCES;
     return ::fstat(held.get(), &own) == 0 && own.st_dev == named.st_dev && own.st_ino == named.st_ino;
 }

@@ -30,7 +30,7 @@ std::int64_t number(sqlite3* handle, const char* sql) {
 }
 
 std::int64_t size_of(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(path.c_str(), &info) == 0 ? info.st_size : 0;
 }
 
@@ -45,7 +45,7 @@ result<void> take_room(sqlite3* handle, const std::string& path) {
     if (size >= room_bytes && journal >= room_bytes) return {};
     // A try that fails would leave nothing for what has to be written now.
     auto needed = 2 * room_bytes - std::min(size, room_bytes) - std::min(journal, room_bytes);
-    struct statvfs disk {};
+    struct statvfs disk{};
     if (::statvfs(path.c_str(), &disk) != 0) return fail(std::strerror(errno));
     auto there = static_cast<std::int64_t>(disk.f_bavail) * static_cast<std::int64_t>(disk.f_frsize);
     if (there < needed + reserve_bytes)

@@ -43,12 +43,12 @@ bool is_locked(const std::string& path) {
 
 result<void> wipe_store(const std::string& state_dir, const std::string& run_dir) {
     auto path = state_dir + "/mainstay.db";
-    struct stat info {};
+    struct stat info{};
     if (::lstat(path.c_str(), &info) != 0)
         return fail(errno == ENOENT ? path + ": there is no store, nothing to reset"
                                     : path + ": " + std::strerror(errno));
     auto lock = lock_out_guard(run_dir);
-    if (!lock) return tl::make_unexpected(lock.error());
+    if (!lock) return std::unexpected(lock.error());
     if (is_locked(path)) return fail(in_use);
     // The database first: without it SQLite passes over a log of changes that is left, so that a power cut in between
     // leaves the store whole or empty. The other way round would bring an older state, with forgotten votes, back.

@@ -39,7 +39,7 @@ namespace {
 // Empty when it is no device. Nothing outside of /dev is touched: it may lie on a server that does not answer.
 std::string number_of(const std::string& name) {
     auto path = device_path(name);
-    struct stat info {};
+    struct stat info{};
     if (!path.starts_with("/dev/") || ::stat(path.c_str(), &info) != 0 || !S_ISBLK(info.st_mode)) return {};
     return std::to_string(major(info.st_rdev)) + ':' + std::to_string(minor(info.st_rdev));
 }
@@ -118,7 +118,7 @@ bool is_another_mount(const filesystem_config& item, const std::string& source, 
 // The start of a unit writes a file there, and may need a reload of systemd. systemd refuses that below 16 MiB.
 bool is_run_too_full() {
     constexpr std::uint64_t for_a_reload = 16U << 20U;
-    struct statvfs room {};
+    struct statvfs room{};
     return ::statvfs("/run", &room) == 0 && ((room.f_blocks > 0 && room.f_bfree * room.f_bsize < for_a_reload) ||
                                              (room.f_files > 0 && room.f_ffree == 0));
 }
@@ -215,7 +215,7 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     units::timely_systemd systemd;
     auto settings_of = [&systemd](const std::string& unit) { return systemd.settings_of(unit); };
     for (auto& item : programs_of(config)) {
-        bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
+        bool here = std::ranges::contains(item.nodes, node);
         bool runs = item.required || item.keyword.starts_with("service_") || item.keyword.starts_with("fs_");
         if (!here || !runs || (!only.empty() && !only.contains(item.package))) continue;
         if (item.path.starts_with(unit_prefix)) {
@@ -325,7 +325,7 @@ std::map<std::string, std::string> missing_plugins(const configuration& config, 
     std::map<std::string, std::string> found;
     const bool has_local = !plugin::local_directory_of(plugin_dir).empty();
     for (auto& item : plugins_of(config, plugin_dir)) {
-        if (std::find(item.nodes.begin(), item.nodes.end(), node) == item.nodes.end()) continue;
+        if (!std::ranges::contains(item.nodes, node)) continue;
         item.path = plugin::real_file(item.path);
         if (auto who = guard::other_writer_of_file(item.path); !who.empty())
             found[item.package] = who.append(" may change the plugin ").append(item.path).append(" on ").append(node) +=

@@ -32,7 +32,7 @@ std::string server_of(const plugin_instance& resource, const std::string& node) 
     take(resource.params);
     if (auto own = resource.node_params.find(node); own != resource.node_params.end()) take(own->second);
     if (name.ends_with(".service")) name.erase(name.rfind('.'));
-    if (name.find("/init.d/") != std::string::npos) name.erase(0, name.rfind('/') + 1);
+    if (name.contains("/init.d/")) name.erase(0, name.rfind('/') + 1);
     return name + (arguments.empty() ? "" : ' ' + arguments);
 }
 
@@ -101,8 +101,8 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
 
 // The plugin's own words stay out, because all users may read an alarm.
 void stray_servers::note_refusal(server& asked, const node::plugin_answer& answer) {
-    const bool refuses = answer.text.find(" (" + asked.plugin + "): ") != std::string::npos;
-    const bool has_answered = answer.text.find(": no answer to '") == std::string::npos;
+    const bool refuses = answer.text.contains(" (" + asked.plugin + "): ");
+    const bool has_answered = !answer.text.contains(": no answer to '");
     asked.unanswered = has_answered ? 0 : asked.unanswered + 1;
     if (answer.text.starts_with(agent_is_unfit))
         asked.load_error =

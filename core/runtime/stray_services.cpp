@@ -33,7 +33,7 @@ std::string script_behind(const std::filesystem::path& process, const std::strin
 }
 
 bool runs_as_root(const std::filesystem::path& process) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(process.c_str(), &info) == 0 && info.st_uid == 0;
 }
 
@@ -41,7 +41,7 @@ bool runs_as_root(const std::filesystem::path& process) {
 // a second pid is in a container, which has its own servers. The daemon has no right to read the links in /proc/PID.
 bool is_roots_own(const std::filesystem::path& process) {
     const auto status = process_file(process / "status");
-    auto has = [&status](const std::string& text) { return status.find('\n' + text) != std::string::npos; };
+    auto has = [&status](const std::string& text) { return status.contains('\n' + text); };
     return has("Uid:\t0\t0\t") && has("Gid:\t0\t0\t") && !has("NSpid:\t" + process.filename().string() + '\t');
 }
 

@@ -50,7 +50,7 @@ std::filesystem::path file_of_unit(const std::string& unit) {
 // A link that leads out of systemd's folders is no alias: the unit has the name of the link.
 std::string real_name(const std::string& unit) {
     auto file = file_of_unit(unit);
-    bool is_alias = file.has_extension() && unit.find('@') == std::string::npos &&
+    bool is_alias = file.has_extension() && !unit.contains('@') &&
                     std::count(unit_folders.begin(), unit_folders.end(), file.parent_path().string()) > 0;
     return is_alias ? file.filename().string() : unit;
 }
@@ -473,7 +473,7 @@ bool is_active_and_disabled(const std::string& unit) {
 
 program_seen look_at_unit(const std::string& unit, std::set<std::string> family) {
     program_seen out;
-    if (unit.find('/') != std::string::npos) return out;
+    if (unit.contains('/')) return out;
     auto file = file_of_unit(unit);
     // systemd makes a unit of each init script, and that unit is gone for a moment during each reload.
     std::error_code none;
@@ -517,7 +517,7 @@ program_seen look_at_unit(const std::string& unit, std::set<std::string> family)
 std::string any_unit_of_a_user() {
     // This runs for each unit of a package, so a plain file of root's costs only one call.
     auto is_open = [](const std::filesystem::path& file) {
-        struct stat info {};
+        struct stat info{};
         bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
         return !is_roots && may_user_change(file);
     };

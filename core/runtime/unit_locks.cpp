@@ -23,8 +23,7 @@ namespace {
 // The name goes into a path and into a unit file. A lock on a template would stop all its instances.
 bool can_be_locked(const std::string& unit) {
     auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || (c != 0 && std::strchr(":_.-@\\", c)); };
-    return std::all_of(unit.begin(), unit.end(), is_plain) && unit.find("@.") == std::string::npos &&
-           unit != "mainstay.service";
+    return std::all_of(unit.begin(), unit.end(), is_plain) && !unit.contains("@.") && unit != "mainstay.service";
 }
 
 // Empty for another plugin.

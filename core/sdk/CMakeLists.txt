@@ -9,7 +9,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples/plugins DESTINATION ${CMAKE_INS
   COMPONENT dev)
 
 # For find_package(Mainstay) and pkg-config.
-target_compile_features(mainstay_sdk INTERFACE $<INSTALL_INTERFACE:cxx_std_20>)
+target_compile_features(mainstay_sdk INTERFACE $<INSTALL_INTERFACE:cxx_std_23>)
 set_target_properties(mainstay_sdk PROPERTIES EXPORT_NAME sdk)
 install(TARGETS mainstay_sdk EXPORT MainstaySdk COMPONENT dev)
 install(EXPORT MainstaySdk NAMESPACE Mainstay:: DESTINATION share/cmake/Mainstay COMPONENT dev)

@@ -45,7 +45,7 @@ result<key> read_key_file(const std::string& path) {
     if (file < 0)
         return wrong(std::string(std::strerror(errno)) +
                      "; copy it from a machine that has it. If none has, hactl key new " + path + " makes one");
-    struct stat info {};
+    struct stat info{};
     std::array<char, 256> text{};
     bool known = ::fstat(file, &info) == 0;
     auto size = known && S_ISREG(info.st_mode) ? ::read(file, text.data(), text.size()) : -1;

@@ -314,7 +314,7 @@ void world::act(machine& where, const node::configuration_changed&) {
 void world::act(machine& where, const node::call_plugin& item) {
     if (item.verb == "off" || item.verb == "on") return stonith(where, item);
     if (item.verb == "grant" || item.verb == "told") return arbitrate(where, item);
-    const bool is_probe = item.verb == "status" && item.instance.find('/') == std::string::npos;
+    const bool is_probe = item.verb == "status" && !item.instance.contains('/');
     if (is_probe || item.verb == node::read_back_verb) return probe_device(where, item);
     if (item.verb == "notify") {
         auto life = where.daemon_life;
@@ -363,7 +363,7 @@ void world::resource(machine& where, const node::call_plugin& item) {
     auto package = item.instance.substr(0, item.instance.find('/'));
     bool starts = item.verb == "start";
     bool stops = item.verb == "stop";
-    if (item.verb == "prepare" && item.instance.find("/address ") != std::string::npos) count("mark_probed");
+    if (item.verb == "prepare" && item.instance.contains("/address ")) count("mark_probed");
     if (starts) {
         check_may_act(where, package, item.instance);
         where.resources[package].insert(item.instance);
@@ -389,8 +389,7 @@ void world::resource(machine& where, const node::call_plugin& item) {
     auto daemon_life = where.daemon_life;
     auto request = item.request;
     // A mount or a start that is broken off counts as done, so the checks notice a halt that does not undo it.
-    bool breakable = !stops && (item.instance.find("/filesystem ") != std::string::npos ||
-                                (starts && item.instance.find(' ') == std::string::npos));
+    bool breakable = !stops && (item.instance.contains("/filesystem ") || (starts && !item.instance.contains(' ')));
     if (breakable) where.breakable_calls[request] = item.instance;
     auto end = [=, this, &where, instance = item.instance] {
         if ((breakable && where.breakable_calls.erase(request) == 0) || where.life != life) return;
@@ -400,7 +399,7 @@ void world::resource(machine& where, const node::call_plugin& item) {
         if (where.daemon_life == daemon_life) deliver(where, node::plugin_answer{request, outcome, ""});
     };
     const auto part = item.instance.substr(package.size() + 1);
-    if (stops && part.find(' ') == std::string::npos) return stop_ends(where, package, part, wait, end);
+    if (stops && !part.contains(' ')) return stop_ends(where, package, part, wait, end);
     after(wait, end);
 }
 
@@ -552,17 +551,13 @@ void world::act(machine& where, const node::happened& item) {
     if (item.refused && item.actor == "policy" && (item.text.starts_with("start ") || item.text.starts_with("halt ")))
         violated("a decision of the leader made no sense when applied: " + item.text);
     if (!item.refused) count("mark_" + item.event);
-    if (item.event == "package_starting" && item.text.find(" at another site") != std::string::npos)
-        count("mark_started_across_sites");
-    if (item.event == "package_starting" && item.text.find(" of its node list at site ") != std::string::npos)
+    if (item.event == "package_starting" && item.text.contains(" at another site")) count("mark_started_across_sites");
+    if (item.event == "package_starting" && item.text.contains(" of its node list at site "))
         count("mark_kept_at_site");
-    if (item.event == "package_running" && item.text.find("; partly: ") != std::string::npos)
-        count("mark_started_partly");
-    bool condition =
-        item.text.find(": subnet_down") != std::string::npos || item.text.find(": resource_down") != std::string::npos;
+    if (item.event == "package_running" && item.text.contains("; partly: ")) count("mark_started_partly");
+    bool condition = item.text.contains(": subnet_down") || item.text.contains(": resource_down");
     if (item.event == "package_failed" && condition) count("mark_condition_lost");
-    if (item.event == "package_changed" && item.text.find("filesystem ") != std::string::npos)
-        count("mark_storage_added");
+    if (item.event == "package_changed" && item.text.contains("filesystem ")) count("mark_storage_added");
     check_request_counted(item);
 }
 

@@ -55,7 +55,7 @@ std::set<std::string> certifier::without_store() const {
             for (const auto& item : active.set.voters) {
                 auto voter = daemon->state().node_name(item.node);
                 const auto& names = world_.names();
-                bool there = std::find(names.begin(), names.end(), voter) != names.end();
+                bool there = std::ranges::contains(names, voter);
                 if (there && world_.store_of(voter) != item.store) lost.insert(voter);
             }
     }

@@ -365,7 +365,7 @@ void fault_source::member_returns(bool links_are_well) {
         bool in = leader->state().find_node(name) != node_id{};
         auto waits = daemon != nullptr ? daemon->waiting_for(world_.time_of(name)) : std::string();
         // Who is only not answered may be one that the others do not hear: the links are looked at first.
-        bool ignored = waits.starts_with("nothing: ") || (links_are_well && waits.find("reset") != std::string::npos);
+        bool ignored = waits.starts_with("nothing: ") || (links_are_well && waits.contains("reset"));
         bool stale = daemon == nullptr || daemon->state().formed();
         if (in ? !ignored : has_vote(*leader, name)) continue;
         // A former leader may not know that the node has come back since, and has the only vote now.

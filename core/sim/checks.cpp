@@ -382,8 +382,8 @@ namespace {
 
 // What a package's configuration says is there of it; addresses of its script are not.
 bool is_configured(const std::string& instance) {
-    if (instance.find("/vg ") != std::string::npos || instance.find("/filesystem ") != std::string::npos) return true;
-    return instance.find("/address 10.0.0.20") == std::string::npos && instance.find("/address") != std::string::npos;
+    if (instance.contains("/vg ") || instance.contains("/filesystem ")) return true;
+    return !instance.contains("/address 10.0.0.20") && instance.contains("/address");
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ std::string nodes_text(dice& random, const std::vector<std::string>& names, bool
     }
     text += "event_name ups\n event_plugin event-ups-nut\n on_battery_after 3s\n";
     text += "notifier_name mail\n notifier_plugin notify-exec\n notifier_event node_lost node_fenced\n";
-    if (text.find("tie_break arbitrator") != std::string::npos)
+    if (text.contains("tie_break arbitrator"))
         for (std::uint64_t count = 1 + random.below(2), n = 1; n <= count; ++n)
             text += "arbitrator_name a" + std::to_string(n) + "\n arbitrator_plugin arbitrator-server\n";
     text += "stonith_name power\n stonith_plugin stonith-exec\n stonith_timeout 10s\n";
@@ -123,7 +123,7 @@ std::string sited_nodes(dice& random, const std::vector<std::string>& names, std
 
 // SG 5.4, of a package that has no policy of its own yet.
 std::string sited_package(dice& random, std::string text) {
-    bool plain = text.find("failover_policy") == std::string::npos && text.find("package_type") == std::string::npos;
+    bool plain = !text.contains("failover_policy") && !text.contains("package_type");
     bool manual = random.chance(0.5);
     if (!random.chance(0.7) || !plain) return text;
     return text.insert(text.find('\n') + 1,
@@ -134,7 +134,7 @@ std::string sited_package(dice& random, std::string text) {
 std::string by_script(std::string text) {
     auto from = text.find(" service_cmd");
     auto to = text.find(" service_halt_timeout");
-    if (text.find("run_script") != std::string::npos && from < to) text.erase(from, to - from);
+    if (text.contains("run_script") && from < to) text.erase(from, to - from);
     return text;
 }
 

@@ -24,8 +24,8 @@ std::ptrdiff_t halts_in(const policy::forecast& seen) {
 // min_package_node counts the packages that run. A forecast can't know which halt ends first, or whether one outlasts
 // a successor_halt_timeout.
 bool depends_on_order_of_halts(const policy::forecast& seen) {
-    auto is_by_count = [](const auto& entry) { return entry.text.find("(min_package_node)") != std::string::npos; };
-    const bool may_not_wait = seen.after.configuration_text.find("successor_halt_timeout") != std::string::npos;
+    auto is_by_count = [](const auto& entry) { return entry.text.contains("(min_package_node)"); };
+    const bool may_not_wait = seen.after.configuration_text.contains("successor_halt_timeout");
     return halts_in(seen) > 1 &&
            std::count_if(seen.entries.begin(), seen.entries.end(), is_by_count) > (may_not_wait ? 0 : 1);
 }
@@ -34,7 +34,7 @@ bool depends_on_order_of_halts(const policy::forecast& seen) {
 bool escapes_its_halt(const policy::forecast& seen, const std::string& package) {
     auto says = [&seen](const std::string& words) {
         return std::any_of(seen.entries.begin(), seen.entries.end(),
-                           [&words](const auto& entry) { return entry.text.find(words) != std::string::npos; });
+                           [&words](const auto& entry) { return entry.text.contains(words); });
     };
     return says("needs " + package + ", which leaves: needs ") && !says("halt " + package + " on ");
 }

@@ -92,9 +92,8 @@ void fault_source::battery() {
     world_.count("fault_battery");
     auto name = somebody();
     world_.plugin_event(name, {"ups", "ups_on_battery", "warning", {}});
-    world_.after(random_.between(duration{500'000}, duration{9'000'000}), [w = &world_, name] {
-        w->plugin_event(name, {"ups", "ups_on_mains", "info", {}});
-    });
+    world_.after(random_.between(duration{500'000}, duration{9'000'000}),
+                 [w = &world_, name] { w->plugin_event(name, {"ups", "ups_on_mains", "info", {}}); });
 }
 
 // ---- daemons, services ------------------------------------------------------------------------------------

@@ -64,7 +64,7 @@ void world::script_talks(machine& where, const node::run_process& item) {
         script_says(where, {item.request, item.package, starts ? verb::run_service : verb::halt_service, service.name,
                             "/p/serve", 2});
     }
-    bool everywhere = item.package.find('@') != std::string::npos;
+    bool everywhere = item.package.contains('@');
     if (!any || everywhere || item.package.size() != 2 || (!starts && dice_.chance(0.3))) return;
     auto address = std::string("10.0.0.20") + item.package.back();  // p1: 10.0.0.201
     script_says(

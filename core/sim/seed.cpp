@@ -157,7 +157,7 @@ private:
         auto begin = world_->now();
         auto end = begin + plan_.storm;
         bool hectic = random_.chance(0.3);
-        bool arbitrated = drawn_.text.find("arbitrator_name") != std::string::npos;
+        bool arbitrated = drawn_.text.contains("arbitrator_name");
         faults_ = std::make_unique<fault_source>(*world_, drawn_.packages, arbitrated);
         faults_->may_add(drawn_.text + drawn_.spare);
         if (versions_) versions_->schedule(plan_.storm);
@@ -399,8 +399,7 @@ private:
     [[nodiscard]] bool guests() const {
         auto kind = plan_.seed % 32;
         bool some = kind == 5 || kind == 13 || kind == 21 || kind == 28 || kind == 30;
-        return some && drawn_.text.find("fencing none") == std::string::npos &&
-               drawn_.text.find("watchdog_device") == std::string::npos;
+        return some && !drawn_.text.contains("fencing none") && !drawn_.text.contains("watchdog_device");
     }
 
     // Invariant 6: when faults stop, everything that may run and can run does run.
@@ -475,7 +474,7 @@ private:
         }
         auto wrong = world_->astray(name, config);
         world_->count("mark_partly_at_the_end");
-        return wrong.find(" still has ") == std::string::npos ? std::string() : name + " runs partly and" + wrong;
+        return !wrong.contains(" still has ") ? std::string() : name + " runs partly and" + wrong;
     }
 
     // What does not run although it may and can; empty = all is well.

@@ -11,9 +11,7 @@ namespace {
 constexpr duration server_life_max{60'000'000};
 
 // Addresses and storage have two words there.
-bool is_server(const std::string& instance) {
-    return instance.find('/') != std::string::npos && instance.find(' ') == std::string::npos;
-}
+bool is_server(const std::string& instance) { return instance.contains('/') && !instance.contains(' '); }
 
 }  // namespace
 

@@ -57,10 +57,10 @@ std::vector<demand> demanded_paths(const word_list& tests) {
 
 // Says what is wrong with the file. Empty if nothing is, or if root can't see it.
 std::string fault_of(const demand& asked) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(asked.path.c_str(), &info) != 0) return errno == ENOENT && !asked.is_negated ? "missing" : "";
     if (asked.is_negated) return "there";
-    if (asked.kind.find("Directory") != std::string::npos && !S_ISDIR(info.st_mode)) return "no directory";
+    if (asked.kind.contains("Directory") && !S_ISDIR(info.st_mode)) return "no directory";
     if (asked.kind == "FileIsExecutable" && (info.st_mode & 0111U) == 0) return "not executable";
     std::error_code none;
     return asked.kind.ends_with("NotEmpty") && std::filesystem::is_empty(asked.path, none) ? "empty" : "";
@@ -195,7 +195,7 @@ private:
                                [&](const auto& folder) { return is_missing(folder / program, false); });
         if (may_be_made && !of_the_system.contains(program.parent_path())) return false;
         // The mode counts, and not access(): root may have no rights on a file server.
-        struct stat info {};
+        struct stat info{};
         if (::stat(program.c_str(), &info) == 0 ? (info.st_mode & 0111U) != 0 : errno != ENOENT) return false;
         return !may_be_mounted(program);
     }

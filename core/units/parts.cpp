@@ -44,7 +44,7 @@ word_list family_among(const relations_source& related, const std::string& unit)
             if (has_word(all, other)) continue;
             all.push_back(other);
             // A socket may have thousands of connections, and each is an instance.
-            if (all[i].ends_with(".socket") && other.find('@') != std::string::npos) continue;
+            if (all[i].ends_with(".socket") && other.contains('@')) continue;
             for (auto& part : tied_to(related, other, helpers::with))
                 if (!has_word(all, part)) all.push_back(std::move(part));
         }

@@ -201,7 +201,7 @@ private:
             require_of_root(is_mask(file) ? std::filesystem::path(file).parent_path().string() : file);
             if (!guard::open_regular(file)) continue;
             bool is_ours = file.ends_with(".d/zz-mainstay-lock.conf") ||
-                           (file.starts_with("/run/") && file.find(".d/50-mainstay") != std::string::npos);
+                           (file.starts_with("/run/") && file.contains(".d/50-mainstay"));
             is_as_shipped_ = is_as_shipped_ && (is_ours || is_shipped(file));
             const auto lines = first_lines_of(file);
             // A generator's unit, such as that of an init script, has no file that an administrator could change.
@@ -234,8 +234,7 @@ private:
         look_at_mount();
         for (const auto& [key, words] : unit_.values)
             for (const auto& word : words)
-                if (word.starts_with('/') && left_out.find(' ' + key + ' ') == std::string_view::npos)
-                    doubt_paths_in(as_shell_word(word));
+                if (word.starts_with('/') && !left_out.contains(' ' + key + ' ')) doubt_paths_in(as_shell_word(word));
     }
 
     // systemd mounts such a path onto itself. A user who swaps a link meanwhile can cover /etc/pam.d with it, and call
@@ -256,7 +255,7 @@ private:
         const std::string name = std::filesystem::path(each.program).filename();
         return std::any_of(marked_lines_.begin(), marked_lines_.end(), [&](const auto& line) {
             const bool hides_name = line.find_first_of("%\\\"'") != std::string::npos;
-            return line.starts_with(key) && (hides_name || line.find(name) != std::string::npos);
+            return line.starts_with(key) && (hides_name || line.contains(name));
         });
     }
 
@@ -277,8 +276,7 @@ private:
         // The owner of an image can put a set-user-id program into it.
         if (std::error_code none; std::filesystem::is_regular_file(source, none)) doubt_paths_in(as_shell_word(source));
         auto options = unit_.one("Options");
-        std::replace_if(
-            options.begin(), options.end(), [](char c) { return c == '=' || c == ':'; }, ',');
+        std::replace_if(options.begin(), options.end(), [](char c) { return c == '=' || c == ':'; }, ',');
         std::istringstream words(options);
         for (std::string word; std::getline(words, word, ',');)
             if (word.starts_with('/')) doubt_way_to(word);
@@ -311,7 +309,7 @@ private:
                     continue;
                 }
                 for (auto& line : first_lines_of(file)) {
-                    if (leaves_quote_open(line) || line.find('\\') != std::string::npos) unread_file_ = file;
+                    if (leaves_quote_open(line) || line.contains('\\')) unread_file_ = file;
                     std::erase_if(line, [](char c) { return c == '"' || c == '\''; });
                     lines.push_back(std::move(line));
                 }

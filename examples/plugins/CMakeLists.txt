@@ -1,5 +1,5 @@
 # Two plugins outside the tree of Mainstay. Copy this folder, and keep the one that is nearer to yours.
-cmake_minimum_required(VERSION 3.20)
+cmake_minimum_required(VERSION 4.4)
 project(my_plugins LANGUAGES CXX)
 
 find_package(Mainstay 0.1 REQUIRED)

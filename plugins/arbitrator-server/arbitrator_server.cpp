@@ -76,12 +76,11 @@ private:
         return {};
     }
 
-    [[nodiscard]] tl::expected<arb::reply, sdk::answer> ask(const sdk::field_map& given, arb::question::kind what) {
+    [[nodiscard]] std::expected<arb::reply, sdk::answer> ask(const sdk::field_map& given, arb::question::kind what) {
         auto request = arb::read_call(given);
-        if (!request) return tl::make_unexpected(sdk::answer{sdk::outcome::failed, request.error().message});
+        if (!request) return std::unexpected(sdk::answer{sdk::outcome::failed, request.error().message});
         // Read the key again: it may have changed, and a tie can't wait for a restart.
-        if (auto wrong = read_key(); !wrong.empty())
-            return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, wrong});
+        if (auto wrong = read_key(); !wrong.empty()) return std::unexpected(sdk::answer{sdk::outcome::unknown, wrong});
         const auto deadline = std::chrono::steady_clock::now() + timeout_;
         // A grant is for ever. A node that can send but not receive would use it up, and no half could go on. So an
         // answer must come first. To tell version 0 changes nothing.
@@ -90,12 +89,12 @@ private:
             greeting.request.version = 0;
             greeting.request.half.clear();
             if (auto heard = arb::ask(where_, {arb::question::kind::told, {}, greeting}, timeout_); !heard)
-                return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, heard.error().message});
+                return std::unexpected(sdk::answer{sdk::outcome::unknown, heard.error().message});
         }
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
         auto said = arb::ask(where_, {what, {}, std::move(*request)}, std::max(left, std::chrono::milliseconds(1)));
-        if (!said) return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, said.error().message});
-        if (!said->problem.empty()) return tl::make_unexpected(sdk::answer{sdk::outcome::failed, said->problem});
+        if (!said) return std::unexpected(sdk::answer{sdk::outcome::unknown, said.error().message});
+        if (!said->problem.empty()) return std::unexpected(sdk::answer{sdk::outcome::failed, said->problem});
         return std::move(*said);
     }
 

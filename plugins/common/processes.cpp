@@ -136,7 +136,7 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
         auto place = "/proc/" + name;
         if (pid == ::getpid() || pid == 1) continue;
         // Even the status of a user's process can be slow to read, but not the owner of its directory.
-        struct stat info {};
+        struct stat info{};
         if (std::chrono::steady_clock::now() > users_until && ::stat(place.c_str(), &info) == 0 && info.st_uid != 0)
             continue;
         auto handle = handle_of(pid);
@@ -154,7 +154,7 @@ std::vector<process> restarts_by_hand(const std::vector<std::string>& call) {
     const auto name = call.front().substr(call.front().rfind('/') + 1, name_bytes);
     const auto own_pids = link_target("/proc/self/ns/pid");  // a container has its own scripts
     return processes_that([&](const std::string& place) {
-        struct stat info {};
+        struct stat info{};
         if (::stat(place.c_str(), &info) != 0 || info.st_uid != 0 || info.st_gid != 0) return false;
         const auto program = name_of(place);
         return (program == name || is_interpreter(program)) && link_target(place + "/ns/pid") == own_pids &&

@@ -86,7 +86,7 @@ long id_without_account() {
         for (std::string line; std::getline(in, line);) accounts += line + '\n';
     }
     long id = 65529;
-    while (accounts.find(':' + std::to_string(id) + ':') != std::string::npos && id > 60000) --id;
+    while (accounts.contains(':' + std::to_string(id) + ':') && id > 60000) --id;
     return id;
 }
 

@@ -158,7 +158,7 @@ std::string last_line(std::string_view output) {
     // An indented line only adds to the one before it, as "dmesg(1) may have more information" of mount does; so does
     // "Try 'mount --help' for more information."
     auto adds = [](std::string_view line) {
-        bool asks_to_read = line.starts_with("Try ") && line.find("--help") != std::string_view::npos;
+        bool asks_to_read = line.starts_with("Try ") && line.contains("--help");
         return line.empty() || line.front() == ' ' || line.front() == '\t' || asks_to_read;
     };
     for (auto rest = output; !rest.empty();) {

@@ -116,7 +116,7 @@ private:
     // A status often ends with a test. If the device has said nothing, that test lacks a word, and exits with 2.
     static bool ends_with_wrong_test(const std::string& output) {
         const auto last = kit::last_line(output);
-        return last.find(": [: ") != std::string::npos || last.find(": test: ") != std::string::npos;
+        return last.contains(": [: ") || last.contains(": test: ");
     }
 
     static bool names_the_state(const kit::command_end& status) {

@@ -33,7 +33,7 @@ constexpr std::string_view refused_session = "Error in open session response";
 constexpr std::string_view wrong_password = "HMAC is invalid";
 constexpr std::string_view wrong_user = "unauthorized name";
 
-bool says(const kit::command_end& end, std::string_view words) { return end.output.find(words) != std::string::npos; }
+bool says(const kit::command_end& end, std::string_view words) { return end.output.contains(words); }
 
 bool has_timed_out(const kit::command_end& end) {
     // When a step of the login gets no answer, ipmitool goes on to the last one. That fails without a reason.
@@ -54,7 +54,7 @@ std::string find_ipmitool() {
 
 std::string password_problem(const std::string& path) {
     const kit::unique_fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-    struct stat info {};
+    struct stat info{};
     if (!file || ::fstat(file.get(), &info) != 0)
         return path + ": " + kit::error_text(errno) + ". Write the BMC's password into it, with mode 0600";
     if (!S_ISREG(info.st_mode)) return path + " is not a regular file. Name one in password_file";
@@ -70,7 +70,7 @@ std::string password_problem(const std::string& path) {
 
 // Some sites let only root run ipmitool. Fencing has to work there too.
 bool anybody_may_run(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(path.c_str(), &info) == 0 && (info.st_mode & S_IXOTH) != 0;
 }
 

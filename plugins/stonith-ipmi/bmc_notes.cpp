@@ -36,8 +36,7 @@ void write_note(const std::filesystem::path& path, const std::string& text, int 
 
 bmc_notes::bmc_notes(const std::string& password_file, const std::string& place) {
     auto name = place;
-    std::replace_if(
-        name.begin(), name.end(), [](char c) { return c == ' ' || c == '/'; }, '-');
+    std::replace_if(name.begin(), name.end(), [](char c) { return c == ' ' || c == '/'; }, '-');
     file_ = password_file + ".guids/" + name;
 }
 
@@ -48,7 +47,7 @@ void bmc_notes::remember_unsigned(const std::string& account) const {
 }
 
 bool bmc_notes::is_unsigned(const std::string& account) const {
-    return ('\n' + note_in(unsigned_file())).find('\n' + account + '\n') != std::string::npos;
+    return ('\n' + note_in(unsigned_file())).contains('\n' + account + '\n');
 }
 
 void bmc_notes::remember_addresses(const std::vector<std::string>& all) const {

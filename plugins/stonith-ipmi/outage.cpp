@@ -24,8 +24,7 @@ outage::outage(const std::string& place) {
     const char* folder = std::getenv("MAINSTAY_RUN_DIR");  // NOLINT(concurrency-mt-unsafe): nobody sets one
     if (folder == nullptr) return;
     auto name = place;
-    std::replace_if(
-        name.begin(), name.end(), [](char c) { return c == ' ' || c == '/'; }, '-');
+    std::replace_if(name.begin(), name.end(), [](char c) { return c == ' ' || c == '/'; }, '-');
     note_ = std::string(folder) + "/bmc-outage-" + name;
 }
 

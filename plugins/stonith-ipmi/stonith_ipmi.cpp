@@ -148,7 +148,7 @@ private:
 
     static sdk::answer state_in(const bmc::reply& reply) {
         if (!reply.problem.empty()) return {sdk::outcome::unknown, reply.problem};
-        auto has = [&reply](const char* line) { return reply.output.find(line) != std::string::npos; };
+        auto has = [&reply](const char* line) { return reply.output.contains(line); };
         if (has("Chassis Power is on\n")) return {sdk::outcome::on, "read back: on"};
         if (has("Chassis Power is off\n")) return {sdk::outcome::off, "read back: off"};
         return {sdk::outcome::unknown, "ipmitool tells no power state, said: " + kit::last_line(reply.output)};

@@ -150,7 +150,7 @@ private:
         if (!text)
             throw sdk::refused("node " + node.name + ": parameter " + std::string(name) +
                                " has an unknown placeholder, known are %o and %%");
-        if (node.params.text(name).find("%o") != std::string::npos && !node.params.has("outlet"))
+        if (node.params.text(name).contains("%o") && !node.params.has("outlet"))
             throw sdk::refused("node " + node.name + ": parameter " + std::string(name) +
                                " has %o, but no outlet is given for this node");
         return *text;

@@ -23,8 +23,8 @@ namespace mainstay::filesystem {
 namespace {
 
 bool same_device(const std::string& one, const std::string& other) {
-    struct stat a {};
-    struct stat b {};
+    struct stat a{};
+    struct stat b{};
     return one == other || (::stat(one.c_str(), &a) == 0 && ::stat(other.c_str(), &b) == 0 && S_ISBLK(a.st_mode) &&
                             S_ISBLK(b.st_mode) && a.st_rdev == b.st_rdev);
 }
@@ -79,12 +79,12 @@ bool is_of_a_package(const kit::process& item) {
 
 std::string block_device_of(const std::string& source) {
     auto path = device_path(source);
-    struct stat info {};
+    struct stat info{};
     if (!path.starts_with('/') || ::stat(path.c_str(), &info) != 0) return {};
     if (S_ISBLK(info.st_mode)) return path;
     if (!S_ISREG(info.st_mode)) return {};
     for (const auto& name : kit::entries_of("/sys/block")) {
-        struct stat image {};
+        struct stat image{};
         auto file = name.starts_with("loop") ? backing_file(name) : std::string();
         if (!file.empty() && ::stat(file.c_str(), &image) == 0 && image.st_dev == info.st_dev &&
             image.st_ino == info.st_ino)
@@ -162,8 +162,7 @@ std::vector<kit::process> units_with_copies(const std::string& device, const std
             kit::link_target(process + "/ns/pid") != kit::link_target("/proc/self/ns/pid"))
             return false;
         const auto places = ' ' + places_in(process + "/mountinfo", device) + ' ';
-        return places.find(' ' + directory + ' ') != std::string::npos &&
-               places.find(' ' + directory + '/') != std::string::npos;
+        return places.contains(' ' + directory + ' ') && places.contains(' ' + directory + '/');
     });
 }
 

@@ -122,7 +122,7 @@ public:
             }
             return {sdk::outcome::failed, in_the_way(*now) + " already"};
         }
-        struct stat info {};
+        struct stat info{};
         if (::stat(directory_.c_str(), &info) != 0 || !S_ISDIR(info.st_mode))
             return {sdk::outcome::failed, directory_ + " is no directory: make it on every node of the package"};
         auto point = fs::find_mount_point(directory_);
@@ -273,7 +273,7 @@ private:
 
     // The kernel copies each mount into the namespaces of users, and refuses it if one of those is full.
     static std::string about_space(const std::string& error) {
-        if (error.find("No space left on device") == std::string::npos) return {};
+        if (!error.contains("No space left on device")) return {};
         return "; a mount namespace may have reached fs.mount-max, perhaps a user's: see lsns -t mnt";
     }
 
@@ -321,9 +321,7 @@ private:
         return std::filesystem::exists('/' + source_.substr(0, source_.find('/')), none) ? '/' + source_ : source_;
     }
 
-    [[nodiscard]] bool is_bind() const {
-        return type_ == "none" || params_.text("mount_options").find("bind") != std::string::npos;
-    }
+    [[nodiscard]] bool is_bind() const { return type_ == "none" || params_.text("mount_options").contains("bind"); }
 
     // A user who may write an image can put a set-user-id shell into it. A user who may replace the source of a bind
     // mount, or a layer of an overlay, can point it at any directory.

@@ -65,8 +65,8 @@ bool holds(const std::string& process, const std::string& directory) {
 
 bool lives_elsewhere(const std::string& process) {
     if (kit::link_target(process + "/ns/mnt") == kit::link_target("/proc/self/ns/mnt")) return false;
-    struct stat theirs {};
-    struct stat ours {};
+    struct stat theirs{};
+    struct stat ours{};
     if (::stat((process + "/root").c_str(), &theirs) != 0 || ::stat("/", &ours) != 0) return false;
     return theirs.st_dev != ours.st_dev || theirs.st_ino != ours.st_ino;
 }

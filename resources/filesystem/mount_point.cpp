@@ -36,7 +36,7 @@ std::string mark_of(const std::string& path) {
 result<mount_point> find_mount_point(const std::string& directory) {
     auto found = guard::place_of(directory + "/.");
     if (!found) return fail(found.error().message);
-    struct stat info {};
+    struct stat info{};
     if (::fstat(found->directory.get(), &info) != 0 || !S_ISDIR(info.st_mode))
         return fail(directory + " is no directory");
     auto path = kit::link_target(fixed_name(found->directory));

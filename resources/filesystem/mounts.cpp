@@ -20,7 +20,7 @@ namespace mainstay::filesystem {
 namespace {
 
 std::optional<struct stat> look_at(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) != 0) return std::nullopt;
     return info;
 }
@@ -50,13 +50,10 @@ bool is_same_mount(const mount_entry& item, const std::string& identity, const s
            (!inode.empty() && identity.starts_with(item.id + ' ' + item.device + ' ') && inode_of_root(item) == inode);
 }
 
-bool is_recursive(const std::string& options) {
-    return options.find('R') != std::string::npos || options.find("--rec") != std::string::npos;
-}
+bool is_recursive(const std::string& options) { return options.contains('R') || options.contains("--rec"); }
 
 bool allows_read_only(std::string options) {
-    std::replace_if(
-        options.begin(), options.end(), [](char c) { return c == ',' || c == '=' || c == '"'; }, ' ');
+    std::replace_if(options.begin(), options.end(), [](char c) { return c == ',' || c == '=' || c == '"'; }, ' ');
     std::istringstream words(options);
     for (std::string word; words >> word;) {
         if (word.starts_with('-') && !word.starts_with("--")) {
@@ -127,10 +124,8 @@ std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
         const auto item = machine::read_mountinfo_line(line);
         if (item.type.empty()) continue;
         const auto options = ',' + item.options + ',';
-        bool read_only =
-            options.find(",ro,") != std::string::npos || options.find(",emergency_ro,") != std::string::npos;
-        bool of_a_user =
-            options.find(",user_id=") != std::string::npos && options.find(",user_id=0,") == std::string::npos;
+        bool read_only = options.contains(",ro,") || options.contains(",emergency_ro,");
+        bool of_a_user = options.contains(",user_id=") && !options.contains(",user_id=0,");
         found.push_back({machine::without_escapes(item.source), item.type, machine::without_escapes(item.directory),
                          machine::without_escapes(item.root), read_only, item.id, item.device, of_a_user});
     }

@@ -26,7 +26,7 @@ std::string note_name(const std::string& key) { return std::to_string(std::hash<
 
 // A mount point can't be renamed. So its name and the directory that holds it stay the same.
 std::string anchor_of(const std::filesystem::path& path) {
-    struct stat above {};
+    struct stat above{};
     (void)::stat(path.parent_path().c_str(), &above);
     return std::to_string(above.st_dev) + ' ' + std::to_string(above.st_ino) + ' ' + path.filename().string();
 }

@@ -34,8 +34,8 @@ constexpr milliseconds no_limit = 7 * 24h;
 bool says_running(const std::string& output) {
     std::string lower = output;
     for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    if (lower.find("not running") != std::string::npos) return false;
-    return lower.find("running") != std::string::npos || output.find("OK") != std::string::npos;
+    if (lower.contains("not running")) return false;
+    return lower.contains("running") || output.contains("OK");
 }
 
 class init_script {
@@ -81,7 +81,7 @@ public:
                    .help = "how long after `start` the status may still say not running"}};
 
     explicit init_script(const sdk::setup& setup) : params_(setup.params), script_(params_.text("script")) {
-        if (script_.find('/') == std::string::npos) script_ = "/etc/init.d/" + script_;
+        if (!script_.contains('/')) script_ = "/etc/init.d/" + script_;
         if (script_.front() != '/')
             throw sdk::refused("script '" + script_ + "' is neither an absolute path nor a name in /etc/init.d");
     }
@@ -161,7 +161,7 @@ private:
         for (std::string line; std::getline(script, line);) {
             std::erase(line, '"');
             if (line.starts_with("DAEMON=")) program = line.substr(line.find('=') + 1);
-            if (line.find(" $DAEMON ") == std::string::npos || !line.ends_with("|| exit 0")) continue;
+            if (!line.contains(" $DAEMON ") || !line.ends_with("|| exit 0")) continue;
             const bool is_path = program.starts_with('/') && program.find_first_of("$`'; \t") == std::string::npos;
             return is_path && ::access(program.c_str(), X_OK) != 0 ? program : "";
         }
@@ -183,7 +183,7 @@ private:
     }
 
     [[nodiscard]] std::string script_problem() const {
-        struct stat info {};
+        struct stat info{};
         if (::stat(script_.c_str(), &info) != 0) return script_ + ": " + kit::error_text(errno);
         if (!S_ISREG(info.st_mode)) return script_ + " is not a file";
         if (::access(script_.c_str(), X_OK) != 0) return script_ + " is not executable";

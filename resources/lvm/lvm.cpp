@@ -108,7 +108,7 @@ public:
         // LVM can't find the group, but the kernel has no volume of it active, so the stop has worked.
         if (!now.value.found) return {sdk::outcome::ok, now.trouble};
         auto owners = lvm::owners_of(now.value.tags);
-        if (std::find(owners.begin(), owners.end(), self_) == owners.end()) return {sdk::outcome::ok, {}};
+        if (!std::ranges::contains(owners, self_)) return {sdk::outcome::ok, {}};
         auto wrong = tools_.tag({lvm::tag_of(self_)}, {});
         // The group is free even if the tag stays, because the next start replaces the tag.
         return {sdk::outcome::ok, wrong.empty() ? wrong : "its tag stays: " + wrong};

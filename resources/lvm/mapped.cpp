@@ -73,7 +73,7 @@ bool opens(const std::string& process, const std::vector<mapped_volume>& volumes
     for (const auto& fd : kit::entries_of(folder)) {
         auto place = std::string(folder).append(fd);
         if (!kit::link_target(place).starts_with("/dev/")) continue;
-        struct stat info {};
+        struct stat info{};
         if (::stat(place.c_str(), &info) != 0 || !S_ISBLK(info.st_mode)) continue;
         auto number = std::to_string(major(info.st_rdev)) + ":" + std::to_string(minor(info.st_rdev));
         if (std::any_of(volumes.begin(), volumes.end(), [&](const auto& item) { return item.number == number; }))

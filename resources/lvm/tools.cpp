@@ -84,7 +84,7 @@ std::string messages_of(std::string_view output) {
     std::vector<std::string> list;
     for_lines(output, [&list](std::string_view line) {
         auto text = kit::printable(line);
-        bool known = std::find(list.begin(), list.end(), text) != list.end();
+        bool known = std::ranges::contains(list, text);
         if (!line.starts_with(variable_prefix) && !known) list.push_back(std::move(text));
     });
     std::string out;
@@ -119,7 +119,7 @@ told<group_report> tools::group() {
         std::find_if(rows.begin(), rows.end(), [&](const auto& item) { return value_of(item, "vg_name") == group_; });
     if (mine == rows.end()) {
         // 5: it ran, and there is no such group.
-        bool none = end.exited_with(5) && end.output.find("not found") != std::string::npos;
+        bool none = end.exited_with(5) && end.output.contains("not found");
         return {{}, none ? std::string() : trouble_of(program + " of " + group_, end)};
     }
     group_report out;
@@ -139,7 +139,7 @@ told<std::vector<volume_report>> tools::volumes() {
     if (!end.exited_with(0)) return {{}, trouble_of(program + " of " + group_, end)};
     std::vector<volume_report> list;
     for (const auto& item : rows_of(end.output)) {
-        bool pool = value_of(item, "lv_layout").find("pool") != std::string::npos;
+        bool pool = value_of(item, "lv_layout").contains("pool");
         bool skipped = !value_of(item, "lv_skip_activation").empty();
         list.push_back({value_of(item, "lv_name"), value_of(item, "lv_active") == "active", !pool && !skipped});
     }

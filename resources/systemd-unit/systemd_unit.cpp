@@ -49,7 +49,7 @@ constexpr unit_note was_edited("edited");
 void protect_from_clients(unit_manager& systemd, const std::string& unit) {
     if (!unit.ends_with(".socket")) return;
     systemd.add_drop_in(unit, "50-mainstay-limit.conf", "[Socket]\nTriggerLimitIntervalSec=0\n");
-    if (unit.find('@') == std::string::npos)
+    if (!unit.contains('@'))
         systemd.add_drop_in(unit.substr(0, unit.rfind('.')) + "@.service", "50-mainstay-limit.conf",
                             "[Unit]\nCollectMode=inactive-or-failed\n");
 }
@@ -98,7 +98,7 @@ public:
 
     explicit unit_resource(const sdk::setup& setup)
         : params_(setup.params), host_(setup.host), unit_(params_.text("unit")) {
-        if (unit_.find('/') != std::string::npos) throw sdk::refused("unit '" + unit_ + "' is a path, and no name");
+        if (unit_.contains('/')) throw sdk::refused("unit '" + unit_ + "' is a path, and no name");
         name_ = mainstay::full_unit_name(unit_);
         unit_ = mainstay::systemd_unit::unit_behind(name_);
         (void)reach_systemd().look_at(unit_);  // a bad name, or a machine without systemd, is found before any start

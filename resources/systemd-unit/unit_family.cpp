@@ -178,8 +178,8 @@ std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit
 
 // systemd makes the link when the unit starts, and keeps it while the unit is active.
 bool ran_before_its_package(const std::string& unit) {
-    struct stat link {};
-    struct stat permit {};
+    struct stat link{};
+    struct stat permit{};
     return unit.ends_with(".service") && ::lstat(("/run/systemd/units/invocation:" + unit).c_str(), &link) == 0 &&
            ::stat((unit_permits + ('/' + unit)).c_str(), &permit) == 0 &&
            std::pair(link.st_mtim.tv_sec, link.st_mtim.tv_nsec) <

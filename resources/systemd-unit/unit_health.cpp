@@ -112,9 +112,8 @@ bool wait_for_programs(unit_manager& systemd, const std::string& unit) {
     const auto whole = systemd.look_at(unit);
     auto watched = look_at_parts(systemd, unit, whole);
     watched.emplace(watched.begin(), unit, whole);
-    std::erase_if(watched, [](const auto& each) {
-        return !units::has_word({"simple", "exec", "idle"}, each.second.type);
-    });
+    std::erase_if(watched,
+                  [](const auto& each) { return !units::has_word({"simple", "exec", "idle"}, each.second.type); });
     const auto begin = clock::now();
     for (auto last_change = begin; !watched.empty() && clock::now() < last_change + 500ms;) {
         std::this_thread::sleep_for(125ms);

@@ -238,7 +238,7 @@ void unit_manager::add_drop_in(const std::string& unit, const std::string& name,
     if (!out) throw std::runtime_error(file.string() + " can't be written");
     if (was_empty) return over_upgrades([&] { reload(); });
     // An instance of a template is read when it is made.
-    if (unit.find("@.") == std::string::npos) written_.emplace_back(unit, file);
+    if (!unit.contains("@.")) written_.emplace_back(unit, file);
 }
 
 bool unit_manager::has_drop_in(const std::string& unit, const std::string& name) {

@@ -41,8 +41,8 @@ std::optional<std::time_t> start_of(pid_t pid) {
 
 // A kernel before 5.8 tells only the device.
 bool is_on_mount_of(int file, const char* directory) {
-    struct statx one {};
-    struct statx other {};
+    struct statx one{};
+    struct statx other{};
     return ::statx(file, "", AT_EMPTY_PATH, STATX_MNT_ID, &one) == 0 &&
            ::statx(AT_FDCWD, directory, 0, STATX_MNT_ID, &other) == 0 && one.stx_mnt_id == other.stx_mnt_id &&
            one.stx_dev_major == other.stx_dev_major && one.stx_dev_minor == other.stx_dev_minor;
@@ -60,7 +60,7 @@ named_process named_in_pid_file(const unit_state& now) {
     // The server's user could point the path at a device, and opening a device can have effects. So check the type
     // first.
     const kit::unique_fd place(::open(now.pid_file.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-    struct stat info {};
+    struct stat info{};
     if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
     const auto again = "/proc/self/fd/" + std::to_string(place.get());
     const kit::unique_fd file(::open(again.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -70,7 +70,7 @@ named_process named_in_pid_file(const unit_state& now) {
     std::from_chars(text.data(), text.data() + text.size(), pid);
     // The server's user can write any pid into the file. Below a directory such as /tmp, any user can.
     if (guard::anybody_may_create(now.pid_file) && !guard::other_writer(now.pid_file).empty()) return {};
-    struct stat process {};
+    struct stat process{};
     bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid;
     // A process that is younger than the file has only reused the pid.
     auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
@@ -95,7 +95,7 @@ std::string start_of_file(const std::filesystem::path& path) {
 }
 
 std::string user_of(const std::filesystem::path& process) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(process.c_str(), &info) == 0 ? std::to_string(info.st_uid) + '\n' : "none";
 }
 
@@ -143,7 +143,7 @@ std::set<std::string> ports_of(const std::filesystem::path& process) {
 
 // Anybody can run a program such as su with the same user, place and words.
 bool is_set_user_id(const std::filesystem::path& process) {
-    struct stat info {};
+    struct stat info{};
     return ::stat((process / "exe").c_str(), &info) == 0 && (info.st_mode & S_ISUID) != 0;
 }
 
@@ -159,7 +159,7 @@ bool has_same_port(const std::string& known, const std::filesystem::path& proces
     if (program.empty() || !known.starts_with(program)) return false;
     const auto ports = ports_of(process);
     return std::any_of(ports.begin(), ports.end(),
-                       [&known](const auto& port) { return known.find('\n' + port + '\n') != std::string::npos; });
+                       [&known](const auto& port) { return known.contains('\n' + port + '\n'); });
 }
 
 std::string unit_of(const std::filesystem::path& process) {

@@ -120,7 +120,7 @@ std::string service_with_mark_of(const std::string& unit, const char* instance =
 
 void mark_unit(unit_manager& systemd, const std::string& unit) {
     // The instances of a socket share one template for their connections, so these can't be told apart.
-    const bool has_connections = unit.find('@') == std::string::npos && systemd.is_accepting_socket(unit);
+    const bool has_connections = !unit.contains('@') && systemd.is_accepting_socket(unit);
     if (!unit.ends_with(".service") && !has_connections) return;
     std::error_code ignored;
     std::filesystem::create_directory(marks_folder, ignored);

@@ -185,8 +185,7 @@ std::string changed_commands(unit_manager& systemd, const std::string& unit) {
         now.load != "loaded" || (now.active == "active" && line != std::to_string(now.active_since)))
         return {};
     for (const char* list : {"ExecStart", "ExecStop"})
-        if (!std::getline(note, line) || commands_in_a_line(systemd, unit, list).find(line) != std::string::npos)
-            return {};
+        if (!std::getline(note, line) || commands_in_a_line(systemd, unit, list).contains(line)) return {};
     return "the commands of " + unit + " were changed while it ran, so its stop may miss the server";
 }
 

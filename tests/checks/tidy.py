@@ -16,8 +16,9 @@ INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
 
 def configure():
     """Each source has a command of its own here; the build compiles several in one go. Nothing is built."""
-    return subprocess.run(["cmake", "-G", "Ninja", "-S", ".", "-B", BUILD, "-DMAINSTAY_UNITY=OFF"], cwd=tree.ROOT,
-                          capture_output=True, text=True)
+    return subprocess.run(["cmake", "-G", "Ninja", "-S", ".", "-B", BUILD, "-DMAINSTAY_UNITY=OFF",
+                           "-DCMAKE_CXX_COMPILER=clang++-22", "-DCMAKE_C_COMPILER=clang-22", "-DMAINSTAY_WERROR=OFF"],
+                          cwd=tree.ROOT, capture_output=True, text=True)
 
 
 def commands():
@@ -49,7 +50,7 @@ def fingerprint(names, entry):
 
 def run_tidy(name, analyze):
     fewer = [] if analyze else ["--checks=-clang-analyzer-*"]
-    run = subprocess.run(["clang-tidy-14", "--quiet", *fewer, "-p", BUILD, name], cwd=tree.ROOT, capture_output=True,
+    run = subprocess.run(["clang-tidy-22", "--quiet", *fewer, "-p", BUILD, name], cwd=tree.ROOT, capture_output=True,
                          text=True, timeout=1200)
     return None if run.returncode == 0 else f"{name}: clang-tidy\n{run.stdout.strip()[:3000]}"
 

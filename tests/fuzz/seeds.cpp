@@ -86,8 +86,7 @@ void each_alternative(Take take) {
                 take(std::move(value));
             }(),
             ...);
-    }
-    (std::make_index_sequence<std::variant_size_v<Variant>>{});
+    }(std::make_index_sequence<std::variant_size_v<Variant>>{});
 }
 
 void write_entry(const bytes& data) {
@@ -198,9 +197,8 @@ int main(int argc, char** argv) {
     each_alternative<consensus::message>([](consensus::message body) {
         write("datagram", encode(node::envelope{cluster_id{77}, node_id{2}, {1, 1}, 0, std::move(body)}));
     });
-    each_alternative<consensus::entry_body>([](consensus::entry_body body) {
-        write_entry(encode(consensus::entry{{1, node_id{1}}, std::move(body)}));
-    });
+    each_alternative<consensus::entry_body>(
+        [](consensus::entry_body body) { write_entry(encode(consensus::entry{{1, node_id{1}}, std::move(body)})); });
     each_alternative<cluster::command_body>([](cluster::command_body body) {
         cluster::command item;
         item.actor = "root@n1";

@@ -3,6 +3,7 @@
 import fcntl
 import glob
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -34,14 +35,18 @@ def package():
         os.makedirs(tree)
         files = subprocess.check_output(["git", "archive", name], cwd=ROOT)
         subprocess.run(["tar", "-xmC", tree], input=files, check=True)
+        with open(f"{tree}/cmake/debian-packages.txt") as packages:
+            clang = max(re.findall(r"(?m)^clang-(\d+)$", packages.read()), key=int, default="14")
         if name == LAST_BUILD:
             # More sources in one go take less time. Another commit may not compile that way.
             with open(f"{tree}/cmake/MainstayOptions.cmake", "a") as options:
                 options.write("set(CMAKE_UNITY_BUILD_BATCH_SIZE 30)\n")
+            # Our own list has what it needs to build. So it does not call apt while other tests run.
+            os.truncate(f"{tree}/cmake/debian-packages.txt", 0)
         # clang without optimisation compiles fastest. Its warnings are of no use in a former commit.
         subprocess.run(["./dev", "package"], cwd=tree, check=True, stdout=sys.stderr,
                        env={**os.environ, "MAINSTAY_BUILD": "build/main", "CMAKE_BUILD_TYPE": "None",
-                            "CXX": "clang++-14", "CXXFLAGS": "-w"})
+                            "CXX": f"clang++-{clang}", "CXXFLAGS": "-w"})
         os.rename(*glob.glob(f"{tree}/build/**/packages/mainstay_*.deb", recursive=True), kept)
         shutil.rmtree(tree)
     return kept

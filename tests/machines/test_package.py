@@ -13,9 +13,12 @@ class Contents(unittest.TestCase):
         self.assertEqual(len(packages), 3)
         self.assertEqual(sh("lintian", *packages, limit_s=300).stdout, "")
 
-    def test_a_node_needs_less_than_10_mb(self):
+    def test_a_node_needs_less_than_10_mb_and_3_more_for_the_runtime_of_cxx(self):
         [package] = glob.glob(f"{PACKAGES}/mainstay_*.deb")
-        self.assertLess(int(sh("dpkg-deb", "--field", package, "Installed-Size").stdout) * 1024, 10_000_000)
+        whole = int(sh("dpkg-deb", "--field", package, "Installed-Size").stdout) * 1024
+        runtime = sum(map(int, re.findall(r"root/root +(\d+) .*/libstdc", sh("dpkg-deb", "-c", package).stdout)))
+        self.assertLess(whole - runtime, 10_000_000)
+        self.assertLess(runtime, 3_000_000)
 
 
 class Package(MachinesCase):

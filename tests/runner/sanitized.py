@@ -7,8 +7,8 @@ from . import tally
 FOR_TESTS = "build/sanitized"
 FOR_FUZZING = "build/fuzz"
 # Warnings are the main build's affair: here they would hide the one error.
-OPTIONS = ["-DMAINSTAY_SANITIZE=ON", "-DMAINSTAY_WERROR=OFF", "-DCMAKE_CXX_FLAGS=-w", "-DCMAKE_CXX_COMPILER=clang++-14",
-           "-DCMAKE_C_COMPILER=clang-14", "-DMAINSTAY_UNITY_SOURCES=0"]
+OPTIONS = ["-DMAINSTAY_SANITIZE=ON", "-DMAINSTAY_WERROR=OFF", "-DCMAKE_CXX_FLAGS=-w", "-DCMAKE_CXX_COMPILER=clang++-22",
+           "-DCMAKE_C_COMPILER=clang-22", "-DMAINSTAY_UNITY_SOURCES=0"]
 
 
 def configure(directory):

@@ -21,9 +21,7 @@ std::optional<std::int32_t> number_of(const std::string& text) {
 void prune_conditions(fold& at, const configuration& former) {
     auto watched = at.state.monitored_subnets();
     for (auto& [node, seen] : at.state.subnets)
-        std::erase_if(seen, [&](const auto& item) {
-            return std::find(watched.begin(), watched.end(), item.first) == watched.end();
-        });
+        std::erase_if(seen, [&](const auto& item) { return !std::ranges::contains(watched, item.first); });
     auto valued = [](const configuration& config, const std::string& name) -> std::optional<bool> {
         for (const auto& package : config.packages)
             for (const auto& item : package.generic_resources)

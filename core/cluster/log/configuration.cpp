@@ -213,7 +213,7 @@ void forget_devices(fold& at) {
                });
     });
     std::erase_if(at.state.alarms, [&](const auto& entry) {
-        if (entry.first.find(std::string(" ") + arbitrator_event + " ") == std::string::npos) return false;
+        if (!entry.first.contains(std::string(" ") + arbitrator_event + " ")) return false;
         if (timings_of(cluster).tie_break != cluster_config::tie::arbitrator) return true;
         return std::none_of(cluster.arbitrators.begin(), cluster.arbitrators.end(), [&](const auto& item) {
             return std::any_of(cluster.nodes.begin(), cluster.nodes.end(),
@@ -221,7 +221,7 @@ void forget_devices(fold& at) {
         });
     });
     std::erase_if(at.state.alarms, [&](const auto& entry) {
-        if (entry.first.find(std::string(" ") + device_event + " ") == std::string::npos) return false;
+        if (!entry.first.contains(std::string(" ") + device_event + " ")) return false;
         if (cluster.fencing == cluster_config::fencing_mode::none) return true;
         return std::none_of(cluster.stonith.begin(), cluster.stonith.end(), [&](const auto& device) {
             return device.probe_interval.count() > 0 &&

@@ -53,9 +53,7 @@ std::string clock_text(const cluster_event& body) {
            " the leader's: let all nodes keep time by NTP";
 }
 
-bool is_package_finding(const cluster_event& body) {
-    return std::find(package_findings.begin(), package_findings.end(), body.event) != package_findings.end();
-}
+bool is_package_finding(const cluster_event& body) { return std::ranges::contains(package_findings, body.event); }
 
 std::string stray_text(const cluster_event& body) {
     auto head = "node " + detail_of(body, "target");
@@ -68,7 +66,7 @@ std::string stray_text(const cluster_event& body) {
         return head + (well ? " has locked the unit of package " + body.source
                             : " can't lock the unit of package " + body.source + ", so it could start there: " + said);
     if (well) return head + " has nothing of package " + body.source + " by itself any more";
-    const bool may_run_too = said.find(stray_service) != std::string::npos;
+    const bool may_run_too = said.contains(stray_service);
     head += " has a part of package " + body.source +
             (may_run_too ? " by itself: " : " by itself, and the package does not run there: ") + said;
     if (said.starts_with("resource ")) return head + ". Stop it there, and switch off its start at boot";

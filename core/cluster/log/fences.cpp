@@ -177,7 +177,7 @@ void apply(fold& at, const proof_broken& body) {
     auto* node = at.life(body.node, body.boot);
     if (node == nullptr) return;
     if (node->status != node_status::fenced) return at.refuse("node " + node->name + " is not fenced");
-    bool promised = node->status_by.reason.find("certified") != std::string::npos;
+    bool promised = node->status_by.reason.contains("certified");
     node->status = node_status::lost;
     node->status_by = at.by("heard although its power-off was confirmed");
     at.state.to_power_on.erase(body.node);

@@ -57,7 +57,7 @@ void fold::raise(const std::string& subject, std::string text) {
 }
 
 std::vector<std::string> fold::instances(const std::string& name) {
-    const auto* config = name.find('@') == std::string::npos ? state.find_package(name) : nullptr;
+    const auto* config = !name.contains('@') ? state.find_package(name) : nullptr;
     if (config == nullptr) {
         refuse("there is no package " + name + " in the configuration");
         return {};

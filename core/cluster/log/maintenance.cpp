@@ -23,7 +23,7 @@ node_id maintenance_node(fold& at, const std::string& name, const package_state&
         at.refuse("package " + name + " is down: --node says where it may be started in maintenance");
     } else if (!id) {
         at.refuse("there is no node " + node + " in the configuration");
-    } else if (std::find(list.begin(), list.end(), id) == list.end()) {
+    } else if (!std::ranges::contains(list, id)) {
         at.refuse("node " + node + " is not in the node list of package " + name);
     } else if (auto pinned = at.state.against_pin(name, id); !pinned.empty()) {
         at.refuse("package " + name + " may not be started on " + node + ": " + pinned);

@@ -262,7 +262,7 @@ verdict done(const waiting& now, const node_admin& asked) {
         bool since = node != now.state.nodes.end() && item.phase_by.when.us >= node->second.halted_by.when.us;
         if (item.phase == package_phase::down && item.failed && since && item.owner != id && !now.state.halted)
             failed_elsewhere += (failed_elsewhere.empty() ? "" : ", ") + name;
-        bool here = item.phase == package_phase::down && item.owner == id && name.find('@') == std::string::npos;
+        bool here = item.phase == package_phase::down && item.owner == id && !name.contains('@');
         if (!here || now.state.halted) continue;
         if (item.switching) down += (down.empty() ? "" : ", ") + name;
         if (!item.switching && since) off += (off.empty() ? "" : ", ") + name;

@@ -30,8 +30,7 @@ bool says_not_ready(const std::string& warning) { return piece_of_warning(warnin
 
 bool says_never_passed(const std::string& warning) {
     if (says_not_ready(warning)) return piece_of_warning(warning, 2).ends_with(never_answered);
-    return piece_of_warning(warning, 1) == "service in doubt" &&
-           piece_of_warning(warning, 2).find(never_passed) != std::string_view::npos;
+    return piece_of_warning(warning, 1) == "service in doubt" && piece_of_warning(warning, 2).contains(never_passed);
 }
 
 std::string detail_of(const cluster_event& body, std::string_view name) {
@@ -102,8 +101,7 @@ void forget_absent_parts(fold& at, const std::string& package, const package_con
 bool is_critical(const std::string& subject, const alarm& item) {
     // A part that is in doubt, slow or late may still be well. A battery lasts for a while, unless it is low.
     if (subject.starts_with(subject_of(alarm_kind::on_battery)) && item.text.ends_with("battery low")) return true;
-    return !is_only_warning(subject) && !subject.starts_with("part ") &&
-           subject.find(link_alarm("", "")) == std::string::npos;
+    return !is_only_warning(subject) && !subject.starts_with("part ") && !subject.contains(link_alarm("", ""));
 }
 
 std::vector<std::string> parts_warned_of(const state& current, const std::string& instance, std::string event) {
@@ -171,7 +169,7 @@ std::string failing_halt_warning(const state& current, const std::string& instan
     if (current.alarms.empty()) return {};
     for (const auto& part : parts_warned_of(current, instance, "resource_in_doubt"))
         if (const auto& text = current.alarms.at(part_alarm(instance) + part).text;
-            text.ends_with(or_halt_fails) && text.find(before_output) == std::string::npos)
+            text.ends_with(or_halt_fails) && !text.contains(before_output))
             return text;
     return {};
 }

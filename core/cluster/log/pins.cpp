@@ -23,14 +23,14 @@ void prune_pins(fold& at) {
         const auto* config = at.state.find_package(item.first);
         if (config == nullptr || config->everywhere()) return true;
         auto list = at.state.candidates(item.first, *config);
-        return std::find(list.begin(), list.end(), item.second.node) == list.end();
+        return !std::ranges::contains(list, item.second.node);
     });
 }
 
 void apply(fold& at, const package_pin& body) {
     const auto& name = body.package;
     if (auto wrong = against_newer_command(at.state, body); !wrong.empty()) return at.refuse(wrong);
-    const auto* config = name.find('@') == std::string::npos ? at.state.find_package(name) : nullptr;
+    const auto* config = !name.contains('@') ? at.state.find_package(name) : nullptr;
     if (config == nullptr) return at.refuse("there is no package " + name + " in the configuration");
     if (config->everywhere())
         return at.refuse("package " + name + " runs on several nodes at once: pins are for failover packages");
@@ -41,7 +41,7 @@ void apply(fold& at, const package_pin& body) {
     auto node = at.state.find_node(body.node);
     if (!node) return at.refuse("there is no node " + body.node + " in the configuration");
     auto list = at.state.candidates(name, *config);
-    if (std::find(list.begin(), list.end(), node) == list.end())
+    if (!std::ranges::contains(list, node))
         return at.refuse("node " + body.node + " is not in the node list of package " + name);
     if (auto wrong = at.state.against_pin(name, node); !wrong.empty())
         return at.refuse("package " + name + " can't be pinned to " + body.node + ": " + wrong);

@@ -20,7 +20,7 @@ node_id destination(fold& at, const std::string& name, const package_state& item
     }
     auto list = at.state.candidates(name, *config);
     auto wrong = std::string();
-    if (std::find(list.begin(), list.end(), id) == list.end()) {
+    if (!std::ranges::contains(list, id)) {
         at.refuse("node " + node + " is not in the node list of package " + name);
     } else if (wrong = at.state.against_pin(name, id); !wrong.empty()) {
         at.refuse("package " + name + " may not go to " + node + ": " + wrong);
@@ -545,7 +545,7 @@ void set_switching(fold& at, const package_switching& body, const std::string& r
     auto id = body.node.empty() ? node_id{} : at.state.find_node(body.node);
     if (!body.node.empty() && !id) return at.refuse("there is no node " + body.node + " in the configuration");
     auto nodes = at.state.node_list(config);
-    if (id && std::find(nodes.begin(), nodes.end(), id) == nodes.end())
+    if (id && !std::ranges::contains(nodes, id))
         return at.refuse("node " + body.node + " is not in the node list of package " + body.package);
     if (body.enabled && body.node.empty() && at.state.packages[list.front()].maintained)
         return at.refuse("package " + body.package + " is in maintenance: hactl package maintenance off " +

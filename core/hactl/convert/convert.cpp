@@ -29,7 +29,7 @@ file_kind kind_by_content(const std::vector<heartbeat_line>& lines) {
     bool are_groups = !lines.empty() && std::all_of(lines.begin(), lines.end(), [](const auto& line) {
         return line.words.size() > 1 && is_valid_name(line.words[0]) &&
                std::any_of(line.words.begin() + 1, line.words.end(), [](const std::string& word) {
-                   return word.find("::") != std::string::npos || parse_address(word.substr(0, word.find('/')));
+                   return word.contains("::") || parse_address(word.substr(0, word.find('/')));
                });
     });
     return are_groups ? file_kind::haresources : file_kind::unknown;

@@ -80,8 +80,7 @@ conversion draft::finish() && {
     conversion out{{}, std::move(report_)};
     for (const auto& [name, text] : texts_) {
         std::string head = "# Written by hactl convert.\n";
-        if (text.find(" <") != std::string::npos)
-            head += "# Fill in what stands in <...>: the old files don't say it.\n";
+        if (text.contains(" <")) head += "# Fill in what stands in <...>: the old files don't say it.\n";
         out.files.push_back({name, head + text});
     }
     return out;
@@ -106,7 +105,7 @@ text_lines words_in(std::string_view text) {
 
 bool is_among(std::string_view word, std::string_view list) {
     auto words = words_in(list);
-    return std::find(words.begin(), words.end(), word) != words.end();
+    return std::ranges::contains(words, word);
 }
 
 std::vector<heartbeat_line> heartbeat_lines(const named_text& file) {

@@ -10,7 +10,7 @@ namespace {
 
 // The names of variables and of a toolkit's attributes keep their case.
 std::string line_of_statement(const statement& line) {
-    bool is_name = line.keyword.starts_with("pev_") || line.keyword.find('/') != std::string::npos;
+    bool is_name = line.keyword.starts_with("pev_") || line.keyword.contains('/');
     return (is_name ? line.written : line.keyword) + (line.rest.empty() ? "" : " ") + line.rest;
 }
 

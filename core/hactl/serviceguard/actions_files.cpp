@@ -36,7 +36,7 @@ outcome deliver(const call& c, const result<std::string>& text, const std::strin
     if (!text) return refusal(text.error().message);
     if (path.empty() || path == "/dev/stdout") return c.to.out(*text), outcome();
     if (path == "/dev/null") return {};
-    struct stat info {};
+    struct stat info{};
     if (::lstat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode))
         return refusal("Unable to write " + path + ": it is no regular file");
     auto written = runtime::replace_file(path, *text, mode);
@@ -50,7 +50,7 @@ reply<std::vector<chapter>> chapters_given(const call& c) {
     auto paths = c.line.values('C');
     for (const auto& path : c.line.values('P')) paths.push_back(path);
     auto list = c.line.has('p') ? text_of_file(c.line.value('p')) : named_text();
-    if (!list) return tl::make_unexpected(list.error());
+    if (!list) return std::unexpected(list.error());
     std::istringstream lines(list->text);
     for (std::string line; std::getline(lines, line);) {
         std::istringstream words(line.substr(0, line.find('#')));
@@ -59,7 +59,7 @@ reply<std::vector<chapter>> chapters_given(const call& c) {
     std::vector<chapter> out;
     for (const auto& path : paths) {
         auto file = text_of_file(path);
-        if (!file) return tl::make_unexpected(file.error());
+        if (!file) return std::unexpected(file.error());
         auto chapters = chapters_of(*file);
         bool of_cluster = c.line.has('C') && &path == &paths.front();
         auto is_cluster = [](const chapter& item) { return item.name.empty(); };
@@ -91,14 +91,14 @@ outcome note_removed_nodes(one_change& change) {
 // On a node without a cluster, `before` is empty.
 reply<one_change> change_given(const call& c) {
     auto chapters = chapters_given(c);
-    if (!chapters) return tl::make_unexpected(chapters.error());
+    if (!chapters) return std::unexpected(chapters.error());
     auto change = known_configuration(c);
     bool none_yet =
         !change && (change.error().code == exit_code::no_leader || change.error().code == exit_code::unreachable);
     if (none_yet && c.line.has('C')) change = one_change();
     if (!change) return change;
     change->given = std::move(*chapters);
-    return note_removed_nodes(*change).map([&change] { return std::move(*change); });
+    return note_removed_nodes(*change).transform([&change] { return std::move(*change); });
 }
 
 json request_with(const call& c, const one_change& change) {
@@ -118,8 +118,8 @@ reply<json> verified(const call& c, const one_change& change) {
         checked = check_without_daemon(c.hactl, files);
     }
     if (!checked || is_set(*checked, "ok")) return checked;
-    return tl::make_unexpected(call_error{exit_code::refused, "Verification failed, and nothing was changed",
-                                          checked->dump(-1, ' ', false, json::error_handler_t::replace)});
+    return std::unexpected(call_error{exit_code::refused, "Verification failed, and nothing was changed",
+                                      checked->dump(-1, ' ', false, json::error_handler_t::replace)});
 }
 
 void show_findings(const call& c, const json& answer) { show_changes({c.hactl.given, c.hactl.around, c.to}, answer); }
@@ -127,23 +127,23 @@ void show_findings(const call& c, const json& answer) { show_changes({c.hactl.gi
 // Serviceguard's new cluster is down until cmruncl. So the packages are added only when it is halted.
 outcome create_cluster(const call& c, const one_change& whole) {
     auto checked = verified(c, whole);
-    if (!checked) return tl::make_unexpected(checked.error());
+    if (!checked) return std::unexpected(checked.error());
     show_findings(c, *checked);
     auto bare = whole;
     std::erase_if(bare.given, [](const chapter& item) { return !item.name.empty(); });
     auto done = perform(c.hactl, "cluster.apply", request_with(c, bare));
     if (done) done = perform(c.hactl, "cluster.halt", json::object());
-    auto change = done ? begin_change(c.hactl) : tl::make_unexpected(done.error());
-    if (!change) return tl::make_unexpected(change.error());
+    auto change = done ? begin_change(c.hactl) : std::unexpected(done.error());
+    if (!change) return std::unexpected(change.error());
     change->given = whole.given;
-    return apply_change(c.hactl, *change).map([&c](const json&) { c.to.line("Completed the cluster creation"); });
+    return apply_change(c.hactl, *change).transform([&c](const json&) { c.to.line("Completed the cluster creation"); });
 }
 
 }  // namespace
 
 outcome get_configuration(const call& c) {
     auto known = known_configuration(c);
-    if (!known) return tl::make_unexpected(known.error());
+    if (!known) return std::unexpected(known.error());
     const auto& config = known->before;
     int level = c.line.value('v', "1").front() - '0';
     auto package = c.line.value('p');
@@ -161,7 +161,7 @@ outcome get_configuration(const call& c) {
 
 outcome check_configuration(const call& c) {
     auto checked = change_given(c).and_then([&c](const one_change& change) { return verified(c, change); });
-    if (!checked) return tl::make_unexpected(checked.error());
+    if (!checked) return std::unexpected(checked.error());
     show_findings(c, *checked);
     c.to.line("cmcheckconf: Verification completed with no errors found.");
     if (c.line.has('C') || c.line.has('P') || c.line.has('p'))
@@ -171,11 +171,11 @@ outcome check_configuration(const call& c) {
 
 outcome apply_configuration(const call& c) {
     auto change = change_given(c);
-    if (!change) return tl::make_unexpected(change.error());
+    if (!change) return std::unexpected(change.error());
     if (change->given.empty()) return refusal("name the files with -C, -P or -p");
     if (change->since.empty()) {
         auto status = ask_daemon(c.hactl, "status", json::object());
-        if (!status) return tl::make_unexpected(status.error());
+        if (!status) return std::unexpected(status.error());
         if (is_set(*status, "formed"))
             return refusal(
                 "Nothing was changed: the configuration in force could not be read. Only root may change it");
@@ -183,14 +183,14 @@ outcome apply_configuration(const call& c) {
     }
     if (const auto& ask = c.hactl.around.ask; ask && !c.line.has('f')) {
         auto checked = verified(c, *change);
-        if (!checked) return tl::make_unexpected(checked.error());
+        if (!checked) return std::unexpected(checked.error());
         show_findings(c, *checked);
         auto answer = ask("Modify the configuration ([y]/n)? ", false);
         if (!answer.empty() && !answer.starts_with('y') && !answer.starts_with('Y'))
             return refusal("Nothing was changed");
     }
     auto applied = apply_change(c.hactl, *change);
-    if (!applied) return tl::make_unexpected(applied.error());
+    if (!applied) return std::unexpected(applied.error());
     if (!c.hactl.around.ask || c.line.has('f')) show_findings(c, *applied);
     c.to.line("Completed the cluster update");
     return {};
@@ -203,7 +203,7 @@ outcome delete_configuration(const call& c) {
             "reset");
     auto change = known_configuration(c);
     if (change && change->since.empty()) change = begin_change(c.hactl);
-    if (!change) return tl::make_unexpected(change.error());
+    if (!change) return std::unexpected(change.error());
     change->remove = c.line.values('p');
     for (const auto& name : change->remove)
         if (std::erase_if(change->wanted.packages, [&name](const auto& item) { return item.name == name; }) == 0)
@@ -214,12 +214,12 @@ outcome delete_configuration(const call& c) {
         if (!ask("Delete the package configuration (y/[n])? ", false).starts_with('y'))
             return refusal("Nothing was changed");
     }
-    return apply_change(c.hactl, *change).map([&c](const json&) { c.to.line("Completed the package deletion"); });
+    return apply_change(c.hactl, *change).transform([&c](const json&) { c.to.line("Completed the package deletion"); });
 }
 
 outcome make_package(const call& c) {
     auto begun = c.line.has('i') ? text_of_file(c.line.value('i')) : named_text();
-    if (!begun) return tl::make_unexpected(begun.error());
+    if (!begun) return std::unexpected(begun.error());
     return deliver(c, package_template(c.line, begun->text), output_file(c),
                    c.line.has('s')   ? script_mode
                    : c.line.has('i') ? private_mode
@@ -228,14 +228,13 @@ outcome make_package(const call& c) {
 
 outcome query_cluster(const call& c) {
     auto known = known_configuration(c);
-    if (!known && (c.line.has('c') || known.error().code == exit_code::denied))
-        return tl::make_unexpected(known.error());
+    if (!known && (c.line.has('c') || known.error().code == exit_code::denied)) return std::unexpected(known.error());
     auto status = ask_daemon(c.hactl, "status", json::object()).value_or(json());
     const discovery found{known ? known->before.cluster : cluster_config(),
                           text_of(status, "node", c.hactl.around.node.c_str()), own_networks()};
     if (!c.line.has('C') && (c.line.has('q') || c.line.has('L'))) return refusal("-q and -L are for the file of -C");
     if (!c.line.has('C')) return deliver(c, discovery_text(c.line, found), "", 0);
-    return deliver(c, cluster_template(c.line, found), c.line.value('C'), private_mode).map([&c] {
+    return deliver(c, cluster_template(c.line, found), c.line.value('C'), private_mode).transform([&c] {
         c.to.line("Wrote " + c.line.value('C') + ". Its comments say what is left to fill in.");
     });
 }

@@ -74,7 +74,7 @@ constexpr const char* fencing_advice = R"(
 
 result<std::string> cluster_template(const command_line& line, const discovery& known) {
     auto cluster = discovered_cluster(line, known);
-    if (!cluster) return tl::make_unexpected(cluster.error());
+    if (!cluster) return std::unexpected(cluster.error());
     auto disks = line.values('L');
     if (std::adjacent_find(disks.begin(), disks.end(), std::not_equal_to<>()) != disks.end())
         return fail("the lock disk needs one name on all nodes, such as /dev/disk/by-id/NAME");
@@ -103,7 +103,7 @@ result<std::string> discovery_text(const command_line& line, const discovery& kn
         return known.cluster.name.empty() ? out + fmt::format("{:<15}{}\n", "", known.own_node) : out;
     }
     auto cluster = discovered_cluster(line, known);
-    if (!cluster) return tl::make_unexpected(cluster.error());
+    if (!cluster) return std::unexpected(cluster.error());
     std::string out = "\nNode Names:\n";
     for (const auto& node : cluster->nodes)
         out +=

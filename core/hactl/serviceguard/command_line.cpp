@@ -69,7 +69,7 @@ result<command_line> read_command_line(const syntax& rules, const std::vector<st
         } else if (word == "--") {
             only_words = true;
         } else if (auto letters = read_letters(rules, arguments, at, line); !letters) {
-            return tl::make_unexpected(letters.error());
+            return std::unexpected(letters.error());
         }
     }
     for (std::size_t at = 0; at + 1 < rules.apart.size(); at += 3)

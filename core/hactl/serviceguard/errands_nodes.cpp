@@ -17,7 +17,7 @@ result<std::vector<const node_view*>> nodes_meant(const command_line& line, cons
     std::vector<const node_view*> out;
     for (const auto& name : names) {
         auto found = view.node(name);
-        if (!found) return tl::make_unexpected(found.error());
+        if (!found) return std::unexpected(found.error());
         if (std::count(out.begin(), out.end(), *found) == 0) out.push_back(*found);
     }
     return out;
@@ -33,7 +33,7 @@ result<void> may_halt(const node_view& node, const command_line& line, const clu
     return {};
 }
 
-tl::unexpected<error> not_heard(const node_view& node) {
+std::unexpected<error> not_heard(const node_view& node) {
     return fail("Unable to reach node " + node.config.name + ". Start its service there: systemctl start mainstay");
 }
 
@@ -45,7 +45,7 @@ step start_of(const node_view& node) {
 
 result<errand> cmrunnode(const command_line& line, const cluster_view& view) {
     auto nodes = nodes_meant(line, view);
-    if (!nodes) return tl::make_unexpected(nodes.error());
+    if (!nodes) return std::unexpected(nodes.error());
     if (view.halted) return fail("The cluster is halted. Use cmruncl to start it");
     errand out{{}, "cmrunnode: Completed successfully", ""};
     for (const auto* node : *nodes) {
@@ -57,11 +57,11 @@ result<errand> cmrunnode(const command_line& line, const cluster_view& view) {
 
 result<errand> cmhaltnode(const command_line& line, const cluster_view& view) {
     auto nodes = nodes_meant(line, view);
-    if (!nodes) return tl::make_unexpected(nodes.error());
+    if (!nodes) return std::unexpected(nodes.error());
     errand out{{}, "Successfully halted all nodes specified.\nHalt operation complete.", ""};
     for (const auto* node : *nodes) {
         const auto& name = node->config.name;
-        if (auto allowed = may_halt(*node, line, view); !allowed) return tl::make_unexpected(allowed.error());
+        if (auto allowed = may_halt(*node, line, view); !allowed) return std::unexpected(allowed.error());
         // Otherwise it would stay halted when the cluster runs again.
         if (node->state == "halted" && node->status == "down") continue;
         out.steps.push_back({line.has('d') ? "node.detach" : "node.halt", "", name,
@@ -73,7 +73,7 @@ result<errand> cmhaltnode(const command_line& line, const cluster_view& view) {
 result<errand> cmruncl(const command_line& line, const cluster_view& view) {
     if (view.status == "up") return fail("The cluster is already running. Use cmrunnode to add a node to it");
     auto named = line.has('n') ? nodes_meant(line, view) : std::vector<const node_view*>();
-    if (!named) return tl::make_unexpected(named.error());
+    if (!named) return std::unexpected(named.error());
     auto is_detached = [](const node_view& node) { return node.status == "detached"; };
     // Detached packages go on running, so nothing may be halted.
     bool anew = view.halted || std::none_of(view.nodes.begin(), view.nodes.end(), is_detached);
@@ -93,7 +93,7 @@ result<errand> cmruncl(const command_line& line, const cluster_view& view) {
 
 result<errand> cmhaltcl(const command_line& line, const cluster_view& view) {
     for (const auto& node : view.nodes)
-        if (auto allowed = may_halt(node, line, view); !allowed) return tl::make_unexpected(allowed.error());
+        if (auto allowed = may_halt(node, line, view); !allowed) return std::unexpected(allowed.error());
     return errand{{{line.has('d') ? "cluster.detach" : "cluster.halt", "", ""}},
                   "Successfully halted all nodes specified.\nHalt operation complete.",
                   ""};

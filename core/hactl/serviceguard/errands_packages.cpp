@@ -16,9 +16,9 @@ result<std::vector<const package_view*>> packages_named(const std::vector<std::s
     std::vector<package_config> configs;
     for (const auto& name : names) {
         auto found = view.package(name);
-        if (!found) return tl::make_unexpected(found.error());
+        if (!found) return std::unexpected(found.error());
         for (const auto& node : line.values('n')) {
-            if (auto known = view.node(node); !known) return tl::make_unexpected(known.error());
+            if (auto known = view.node(node); !known) return std::unexpected(known.error());
             if ((*found)->on(node) == nullptr)
                 return fail(fmt::format("Package {} is not configured to run on node {}", name, node));
         }
@@ -94,11 +94,11 @@ result<step> change_of_package(const command_line& line) {
 
 result<errand> cmrunpkg(const command_line& line, const cluster_view& view) {
     auto packages = packages_named(line.words, line, view);
-    if (!packages) return tl::make_unexpected(packages.error());
+    if (!packages) return std::unexpected(packages.error());
     errand out{{}, "cmrunpkg: All specified packages are running", "Unable to start some package or package instances"};
     for (const auto* package : *packages) {
         auto nodes = nodes_to_start_on(*package, line, view);
-        if (!nodes) return tl::make_unexpected(nodes.error());
+        if (!nodes) return std::unexpected(nodes.error());
         for (const auto& node : *nodes) {
             auto what = package_on_node(package->config.name, node);
             out.steps.push_back({"package.start", package->config.name, node, "Running " + what,
@@ -111,7 +111,7 @@ result<errand> cmrunpkg(const command_line& line, const cluster_view& view) {
 result<errand> cmhaltpkg(const command_line& line, const cluster_view& view) {
     // Reversed twice, packages without dependencies keep the order of the command line.
     auto packages = packages_named({line.words.rbegin(), line.words.rend()}, line, view);
-    if (!packages) return tl::make_unexpected(packages.error());
+    if (!packages) return std::unexpected(packages.error());
     std::reverse(packages->begin(), packages->end());
     errand out{{},
                "cmhaltpkg: Completed successfully on all packages specified",
@@ -133,9 +133,9 @@ result<errand> cmhaltpkg(const command_line& line, const cluster_view& view) {
 
 result<errand> cmmodpkg(const command_line& line, const cluster_view& view) {
     auto change = change_of_package(line);
-    if (!change) return tl::make_unexpected(change.error());
+    if (!change) return std::unexpected(change.error());
     auto packages = packages_named(line.words, line, view);
-    if (!packages) return tl::make_unexpected(packages.error());
+    if (!packages) return std::unexpected(packages.error());
     errand out{{},
                "cmmodpkg: Completed successfully on all packages specified",
                "Unable to modify some of the packages specified"};

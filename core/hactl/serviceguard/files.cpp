@@ -16,7 +16,7 @@ namespace mainstay::hactl::cm {
 namespace {
 
 bool is_among(const std::string& keyword, std::initializer_list<std::string_view> list) {
-    return std::find(list.begin(), list.end(), keyword) != list.end();
+    return std::ranges::contains(list, keyword);
 }
 
 struct file_style {

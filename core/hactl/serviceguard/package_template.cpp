@@ -126,7 +126,7 @@ result<std::string> package_template(const command_line& line, const std::string
     if (line.has('p')) return out + template_lines(legacy_lines, line);
     if (line.has('i') && !line.has('m')) return fail("-i needs the modules to add: -m MODULE");
     auto chosen = modules_named(line.has('m') ? line.values('m') : std::vector<std::string>{"sg/all"});
-    if (!chosen) return tl::make_unexpected(chosen.error());
+    if (!chosen) return std::unexpected(chosen.error());
     auto bases = std::distance(chosen->begin(), chosen->lower_bound(base_modules));
     if (bases > (line.has('i') ? 0 : 1))
         return fail("a package has only one of sg/failover, sg/multi_node and sg/system_multi_node");

@@ -52,7 +52,7 @@ bool is_known_value(const std::string& attribute, const std::string& value) {
         {"switching", " enabled disabled "},
         {"available", " yes no "},
         {"status", " up down unknown starting halting failing changing detached "}};
-    return !known.contains(attribute) || known.at(attribute).find(' ' + value + ' ') != std::string::npos;
+    return !known.contains(attribute) || known.at(attribute).contains(' ' + value + ' ');
 }
 
 result<described_object> read_description(const std::string& file, const std::string& text) {
@@ -201,7 +201,7 @@ std::string preview_lines(const json& forecast, const errand& asked) {
 
 result<std::string> evaluated(const std::string& file, const std::string& text) {
     auto cluster = read_description(file, text);
-    if (!cluster) return tl::make_unexpected(cluster.error());
+    if (!cluster) return std::unexpected(cluster.error());
     auto packages = cluster->all("package");
     auto lacks_nodes = [](const auto* item) { return item->all("node").empty() || item->value("autorun").empty(); };
     if (cluster->value("name").empty() || cluster->value("status").empty() ||
@@ -223,7 +223,7 @@ result<std::string> evaluated(const std::string& file, const std::string& text) 
     describe_subnets(told, *cluster, parsed.config.cluster);
     for (const auto* package : packages)
         describe_package(told, *package, package->value("type").ends_with("multi_node"));
-    return runtime::described_forecast_json(told).map(
+    return runtime::described_forecast_json(told).transform(
         [](const std::string& seen) { return preview_lines(json::parse(seen), {}); });
 }
 

@@ -251,7 +251,7 @@ cluster_view view_of(const configuration& config, const json& status, const json
 }
 
 std::string subnet_name(const std::string& subnet) {
-    return subnet.find(':') == std::string::npos ? subnet.substr(0, subnet.find('/')) : subnet;
+    return !subnet.contains(':') ? subnet.substr(0, subnet.find('/')) : subnet;
 }
 
 }  // namespace mainstay::hactl::cm

@@ -157,7 +157,7 @@ void add_places(const object_lines& to, const package_view& package) {
     }
 }
 
-void add_status_by_node(const object_lines& to, const package_view& package, statuses place_view::*kind,
+void add_status_by_node(const object_lines& to, const package_view& package, statuses place_view::* kind,
                         const std::string& name) {
     for (const auto& place : package.places) to.below("node", place.node).now("status", status_in(place.*kind, name));
 }

@@ -11,7 +11,7 @@ result<std::vector<const node_view*>> nodes_named(const cluster_view& view, cons
     std::vector<const node_view*> out;
     for (const auto& name : line.values('n')) {
         auto found = view.node(name);
-        if (!found) return tl::make_unexpected(found.error());
+        if (!found) return std::unexpected(found.error());
         out.push_back(*found);
     }
     for (const auto& site : line.values('S')) {
@@ -31,11 +31,11 @@ result<selection> selected(const cluster_view& view, const command_line& line) {
     out.with_status = !line.has('s');
     auto level = line.value('l');
     auto named = nodes_named(view, line);
-    if (!named) return tl::make_unexpected(named.error());
+    if (!named) return std::unexpected(named.error());
     out.nodes = *named;
     for (const auto& name : line.values('p')) {
         auto found = view.package(name);
-        if (!found) return tl::make_unexpected(found.error());
+        if (!found) return std::unexpected(found.error());
         out.packages.push_back(*found);
     }
     bool by_node = line.has('n') || line.has('S');

@@ -58,7 +58,7 @@ void require_node(const cluster_config& cluster, const std::string& name, const 
     if (cluster.name.empty()) return;
     std::vector<std::string_view> names;
     for (const auto& node : cluster.nodes) names.push_back(node.name);
-    if (std::find(names.begin(), names.end(), name) != names.end()) return;
+    if (std::ranges::contains(names, name)) return;
     std::string known;
     for (auto known_name : names) (known += known.empty() ? "" : ", ") += known_name;
     add_error(found, where, keyword, "there is no node " + name + " in the cluster",

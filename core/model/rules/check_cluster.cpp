@@ -181,7 +181,7 @@ void check_power_sources(const cluster_config& cluster, problems& found) {
     for (const auto& source : cluster.event_sources) sources.push_back(source.name);
     auto check = [&](const auto& item, const std::string& keyword) {
         if (item.power_source.empty()) return;
-        if (std::find(sources.begin(), sources.end(), item.power_source) != sources.end()) return;
+        if (std::ranges::contains(sources, item.power_source)) return;
         add_missing(found, position(item.lines, keyword, item.where), keyword,
                     "there is no event source " + item.power_source, "the event_name of a UPS");
         found.back().nearest = nearest_word(item.power_source, sources);
@@ -192,7 +192,7 @@ void check_power_sources(const cluster_config& cluster, problems& found) {
 }
 
 bool carries(const plugin_instance& link, const std::string& node) {
-    return link.nodes.empty() || std::find(link.nodes.begin(), link.nodes.end(), node) != link.nodes.end();
+    return link.nodes.empty() || std::ranges::contains(link.nodes, node);
 }
 
 // Rounded up, for people.

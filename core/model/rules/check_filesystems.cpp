@@ -18,14 +18,14 @@ bool is_shared(std::string_view type) {
     constexpr std::array types{"nfs",  "nfs4",      "cifs", "smb3",     "glusterfs",  "fuse.glusterfs",
                                "ceph", "fuse.ceph", "gfs2", "ocfs2",    "lustre",     "beegfs",
                                "gpfs", "9p",        "afs",  "virtiofs", "fuse.sshfs", "fuse.s3fs"};
-    return std::find(types.begin(), types.end(), type) != types.end();
+    return std::ranges::contains(types, type);
 }
 
 // Without a device: each machine has its own, or it is a directory mounted once more (none, with fs_mount_opt -o bind).
 bool has_no_device(std::string_view type) {
     constexpr std::array types{"tmpfs", "ramfs",  "none",    "overlay", "hugetlbfs", "proc",
                                "sysfs", "mqueue", "debugfs", "tracefs", "configfs",  "cgroup2"};
-    return std::find(types.begin(), types.end(), type) != types.end();
+    return std::ranges::contains(types, type);
 }
 
 struct logical_volume {
@@ -62,7 +62,7 @@ std::optional<logical_volume> volume_of(const std::string& device) {
     auto slash = rest.find('/');
     if (slash == std::string::npos || rest.find('/', slash + 1) != std::string::npos) return std::nullopt;
     auto group = rest.substr(0, slash);
-    if (std::find(drivers.begin(), drivers.end(), group) != drivers.end()) return std::nullopt;
+    if (std::ranges::contains(drivers, group)) return std::nullopt;
     return logical_volume{group, rest.substr(slash + 1)};
 }
 
@@ -156,7 +156,7 @@ void check_directory(const package_config& package, std::size_t number, problems
                          path == needed ? path + " is where the node itself has its files"
                                         : path + " would hide " + needed + ", which the node needs",
                          "a directory of its own");
-    if ((path + '/').find("/../") != std::string::npos)
+    if ((path + '/').contains("/../"))
         return add_error(found, where, "fs_directory", item.directory + " goes up with ..",
                          "the path as it is without ..");
     for (std::size_t i = 0; i < number; ++i) {
@@ -250,7 +250,7 @@ void check_unmount(const filesystem_config& item, problems& found) {
     std::istringstream words(item.umount_options);
     for (std::string word; words >> word;) {
         bool lazy = (word.size() > 2 && std::string_view("--lazy").starts_with(word)) ||
-                    (word.size() > 1 && word[0] == '-' && word[1] != '-' && word.find('l') != std::string::npos);
+                    (word.size() > 1 && word[0] == '-' && word[1] != '-' && word.contains('l'));
         const bool has_letters = word.size() > 1 && word[0] == '-' && word[1] != '-';
         // The rest of a word after -t, -O or -N is the value of that option.
         if (word.starts_with("--all") || word.starts_with("--fa") ||
@@ -270,7 +270,7 @@ bool is_by_order(std::string_view name) {
     constexpr std::array<std::string_view, 5> drivers{"sd", "vd", "xvd", "hd", "nvme"};
     if (!name.starts_with(folder)) return false;
     name.remove_prefix(folder.size());
-    return name.find('/') == std::string_view::npos &&
+    return !name.contains('/') &&
            std::any_of(drivers.begin(), drivers.end(), [name](auto driver) { return name.starts_with(driver); });
 }
 
@@ -292,7 +292,7 @@ void check_mount_type(const filesystem_config& item, problems& found) {
                                                      "nfs4", "cifs",  "tmpfs",   "none",   "gfs2",    "ocfs2",
                                                      "vfat", "exfat", "ntfs",    "jfs",    "f2fs",    "glusterfs",
                                                      "ceph", "zfs",   "overlay", "lustre", "iso9660", "reiserfs"};
-    if (item.type.empty() || std::find(types.begin(), types.end(), item.type) != types.end()) return;
+    if (item.type.empty() || std::ranges::contains(types, item.type)) return;
     auto where = position(item.lines, "fs_type", item.where);
     if (item.type == "vxfs") {
         add_warning(found, where, "fs_type",
@@ -327,8 +327,6 @@ bool is_local(const filesystem_config& item) {
     return !item.type.empty() && !is_shared(item.type) && !has_no_device(item.type);
 }
 
-bool has_whole_disk(const filesystem_config& item) {
-    return is_local(item) && item.mount_options.find("subvol") == std::string::npos;
-}
+bool has_whole_disk(const filesystem_config& item) { return is_local(item) && !item.mount_options.contains("subvol"); }
 
 }  // namespace mainstay::checking

@@ -158,7 +158,7 @@ void check_script(const package_config& package, const std::string& path, const 
 void check_log_file(const package_config& package, problems& found) {
     check_script(package, package.script_log_file, "script_log_file", found);
     const auto path = package.script_log_file.empty() ? std::string() : plain_path(package.script_log_file);
-    if (path.find("/../") != std::string::npos)
+    if (path.contains("/../"))
         add_error(found, position(package.lines, "script_log_file", package.where), "script_log_file",
                   package.script_log_file + " goes up with ..", "the path as it is without ..");
     for (const char* ours : {"/var/lib/mainstay/", "/etc/mainstay/", "/dev/", "/proc/", "/sys/"})

@@ -388,7 +388,7 @@ void check_subnets(const configuration& config, const package_config& package, p
         auto plain = subnet.substr(0, subnet.find('/'));
         auto where = position(package.lines, "monitored_subnet " + subnet,
                               position(package.lines, "monitored_subnet " + plain, package.where));
-        if (std::find(known.begin(), known.end(), subnet) != known.end()) {
+        if (std::ranges::contains(known, subnet)) {
             warn_of_strangers(config, package, item, where, found);
             continue;
         }

@@ -82,7 +82,7 @@ bool fits(const param_schema& schema, const std::string& value) {
         case value_type::boolean:
             return parse_yes_no(value).has_value();
         case value_type::choice:
-            return std::find(schema.choices.begin(), schema.choices.end(), value) != schema.choices.end();
+            return std::ranges::contains(schema.choices, value);
         case value_type::address:
             return parse_address(value).has_value();
         case value_type::subnet:
@@ -146,8 +146,7 @@ void check_required(const instance_view& view, const plugin_schema& plugin, prob
             continue;
         }
         for (const auto& node : view.cluster.nodes) {
-            bool member = instance.nodes.empty() ||
-                          std::find(instance.nodes.begin(), instance.nodes.end(), node.name) != instance.nodes.end();
+            bool member = instance.nodes.empty() || std::ranges::contains(instance.nodes, node.name);
             auto params = instance.node_params.find(node.name);
             bool given = params != instance.node_params.end() && has_parameter(params->second, schema.name);
             if (member && !given) report(view.prefix + "_node_param", node.name);

@@ -32,7 +32,7 @@ void check_policy(const configuration& config, const package_config& package, pr
 void check_names(const cluster_config& cluster, problems& found) {
     const auto& sites = cluster.sites;
     for (const auto& node : cluster.nodes) {
-        if (node.site.empty() || std::find(sites.begin(), sites.end(), node.site) != sites.end()) continue;
+        if (node.site.empty() || std::ranges::contains(sites, node.site)) continue;
         std::vector<std::string_view> known(sites.begin(), sites.end());
         add_error(found, position(node.lines, "site", node.where), "site", "there is no site " + node.site,
                   sites.empty() ? "site_name " + node.site + " in the cluster part" : "one of " + joined(sites),

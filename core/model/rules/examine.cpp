@@ -51,7 +51,7 @@ std::vector<head> heads_of(const configuration& config) {
 
 template <std::size_t Size>
 bool is_one_of(const std::array<const char*, Size>& list, const std::string& keyword) {
-    return std::find(list.begin(), list.end(), keyword) != list.end();
+    return std::ranges::contains(list, keyword);
 }
 
 // What packages refer to in the cluster. A misspelt keyword is another one, and was read as the one that was meant.

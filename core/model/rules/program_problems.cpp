@@ -388,8 +388,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
         auto look = looks.find(node.name);
         bool asked = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {
             return item.keyword != heartbeat_address && item.keyword != plugin_keyword &&
-                   item.path != machine_question &&
-                   std::find(item.nodes.begin(), item.nodes.end(), node.name) != item.nodes.end();
+                   item.path != machine_question && std::ranges::contains(item.nodes, node.name);
         });
         if (!asked || look == looks.end() || look->second.silence.empty()) continue;
         const bool gets_unit = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {

@@ -131,7 +131,7 @@ private:
                 auto before = out_.size();
                 add(path, keyword, position(item.lines, keyword, item.where), false);
                 if (out_.size() == before) return;
-                out_.back().own_path = (' ' + text).find(" PATH=") != std::string::npos;
+                out_.back().own_path = (' ' + text).contains(" PATH=");
                 out_.back().by_user = !item.user.empty();
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
@@ -219,7 +219,7 @@ private:
     // These programs come in packages of their own, which are easily forgotten on a standby.
     void helper(const filesystem_config& item) {
         bool is_checked = item.type.starts_with("ext") || item.type == "vfat";
-        bool is_nfs = item.type.starts_with("nfs") && item.mount_options.find("addr=") == std::string::npos;
+        bool is_nfs = item.type.starts_with("nfs") && !item.mount_options.contains("addr=");
         auto before = out_.size();
         if (is_checked || is_nfs)
             add((is_nfs ? "/sbin/mount." : "/sbin/fsck.") + item.type, "fs_type", item.where, false);
@@ -243,7 +243,7 @@ private:
     }
 
     void add(const std::string& path, std::string_view keyword, source_position where, bool required) {
-        bool plain = !path.empty() && path.front() == '/' && path.find('\0') == std::string::npos;
+        bool plain = !path.empty() && path.front() == '/' && !path.contains('\0');
         if (!plain || comes_with_a_mount(config_, package_->name, path) || !seen_.insert(path).second) return;
         out_.push_back({path, package_->name, std::string(keyword), std::move(where), nodes_, required});
     }
@@ -284,7 +284,7 @@ std::string init_script_of(const plugin_instance& item, source_position& where) 
     for (const auto& param : item.params) {
         if (param.name != "script" || param.value.empty()) continue;
         where = param.where;
-        return param.value.find('/') == std::string::npos ? "/etc/init.d/" + param.value : param.value;
+        return !param.value.contains('/') ? "/etc/init.d/" + param.value : param.value;
     }
     return {};
 }
@@ -303,7 +303,7 @@ std::string init_script_behind_agent(const plugin_instance& item) {
     if (!scripts.contains(type)) return {};
     const auto& script = scripts.at(type);
     // Files in other places show an instance of its own.
-    auto names = [&parameters](const std::string& text) { return parameters.find(text) != std::string::npos; };
+    auto names = [&parameters](const std::string& text) { return parameters.contains(text); };
     const bool is_usual = !names("/") || names("/etc/" + script + '/') || names("/etc/" + type + '/');
     return is_usual ? "/etc/init.d/" + script : "";
 }

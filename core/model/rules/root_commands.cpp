@@ -26,7 +26,7 @@ std::set<std::string> paths_of_command(const package_config& package, const std:
     paths.merge(names_used_by(line));
     // A variable that could not be put in its place may hold a whole line.
     for (const auto& [name, value] : package.variables)
-        if (line.find(environment_name(name)) != std::string::npos) paths.merge(paths_named_by(value));
+        if (line.contains(environment_name(name))) paths.merge(paths_named_by(value));
     return paths;
 }
 
@@ -286,8 +286,7 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
         "let root own the directory above it, or add NoNewPrivileges=yes (then systemctl daemon-reload)";
     for (const auto& [text, nodes] : refusals)
         report(found, item, !item.in_force,
-               text + " on " + listed(nodes) + "; " +
-                   (text.find(swapped_link_text) == std::string::npos ? remedy : remedy_for_link));
+               text + " on " + listed(nodes) + "; " + (!text.contains(swapped_link_text) ? remedy : remedy_for_link));
     for (const auto& [text, nodes] : doubts)
         report(found, item, false,
                text + " on " + listed(nodes) +

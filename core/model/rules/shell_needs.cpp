@@ -13,7 +13,7 @@ namespace {
 
 bool means_itself(const std::string& word) {
     return !word.empty() && std::all_of(word.begin(), word.end(), [](unsigned char c) {
-        return std::isalnum(c) != 0 || std::string_view("/._+-@").find(static_cast<char>(c)) != std::string::npos;
+        return std::isalnum(c) != 0 || std::string_view("/._+-@").contains(static_cast<char>(c));
     });
 }
 
@@ -21,7 +21,7 @@ bool is_built_into_the_shell(const std::string& name) {
     constexpr std::string_view all =
         " . alias break builtin cd command continue echo eval exec exit export false getopts hash jobs kill let printf "
         "pwd read readonly return set shift source test time times trap true type ulimit umask unset wait ";
-    return all.find(' ' + name + ' ') != std::string::npos;
+    return all.contains(' ' + name + ' ');
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ std::vector<std::string> needs_of_shell(std::string line) {
         if (file.starts_with('/') && !file.starts_with("/dev/")) needs.push_back(file.substr(0, file.rfind('/')));
     // Another shell would also find its script in the working directory, so that name is left out.
     const auto files = files_run_by(line, {"/any/"});
-    if (is_plain_command(line) && line.find("PATH=") == std::string::npos)
+    if (is_plain_command(line) && !line.contains("PATH="))
         for (const auto& name : files.names)
             if (!is_built_into_the_shell(name) && files.script != "/any/" + name) needs.push_back(name);
     std::erase_if(needs, [](const auto& word) { return !means_itself(word); });

@@ -22,7 +22,7 @@ bool is_unit_of_the_machine(const std::string& unit) {
         "systemd-hibernate.service emergency.service rescue.service -.mount -.slice system.slice user.slice ";
     bool is_target = unit.ends_with(".target");
     auto word = ' ' + (is_target ? unit.substr(0, unit.rfind('.')) : unit) + ' ';
-    return (is_target ? targets : others).find(word) != std::string_view::npos;
+    return (is_target ? targets : others).contains(word);
 }
 
 // Its name as written, or the real name behind it on some node.
@@ -187,8 +187,7 @@ void judge_unit_of_init_script(const named_program& item, const program_looks& l
 std::vector<std::string> nodes_that_say(std::string_view word, const named_program& item, const program_looks& looks) {
     std::vector<std::string> nodes;
     for (const auto& node : item.nodes)
-        if (const auto* seen = seen_on(looks, node, item);
-            seen != nullptr && seen->digest.find(word) != std::string::npos)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->digest.contains(word))
             nodes.push_back(node);
     return nodes;
 }

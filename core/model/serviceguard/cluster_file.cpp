@@ -1,4 +1,5 @@
 // The lines of a Serviceguard cluster file whose meaning depends on other lines, or on this machine (SG 2).
+#include <algorithm>
 #include <array>
 
 #include "base/limits.hpp"
@@ -107,7 +108,7 @@ void lead_to_arbitrator(chapter_lines lines) {
                                   "second_cluster_lock_pv"};
     translated_line* first = nullptr;
     for (auto& line : lines) {
-        if (std::find(keywords.begin(), keywords.end(), line.from.keyword) == keywords.end()) continue;
+        if (!std::ranges::contains(keywords, line.from.keyword)) continue;
         pass_over(line, "an arbitrator or a fencing device breaks ties here");
         if (first == nullptr) first = &line;
     }

@@ -1,6 +1,7 @@
 // The modules of a modular package (SG 3.2). What Serviceguard's own modules do, the daemon does. The script of a
 // toolkit becomes an external script, at the place that operation_sequence gives it. All other modules are refused,
 // because a package without them would seem to run and would not.
+#include <algorithm>
 #include <array>
 
 #include "model/serviceguard/chapter.hpp"
@@ -17,8 +18,7 @@ constexpr std::array own_modules{
     "pr_cntl", "vmfs",           "all",          "multi_node_all",    "default"};
 
 bool is_own_module(const std::string& name) {
-    return name.starts_with("sg/") &&
-           std::find(own_modules.begin(), own_modules.end(), name.substr(3)) != own_modules.end();
+    return name.starts_with("sg/") && std::ranges::contains(own_modules, name.substr(3));
 }
 
 std::string instead_of(const std::string& module) {
@@ -116,9 +116,8 @@ void move_late_scripts(chapter_lines lines) {
             late.push_back(lines[i].from.where.line);
     }
     if (late.empty()) return;
-    std::stable_partition(lines.begin(), lines.end(), [&late](const auto& line) {
-        return std::find(late.begin(), late.end(), line.from.where.line) == late.end();
-    });
+    std::stable_partition(lines.begin(), lines.end(),
+                          [&late](const auto& line) { return !std::ranges::contains(late, line.from.where.line); });
 }
 
 }  // namespace
@@ -133,7 +132,7 @@ void translate_modules(chapter_lines lines) {
             if (!toolkit_of(value_of(line)).empty()) toolkit_module = value_of(line);
         } else if (keyword == "operation_sequence") {
             place_script(line, lines.first(i), lines.subspan(i + 1));
-        } else if (keyword.find('/') != std::string::npos && keyword.front() != '/' && toolkit_of(keyword).empty()) {
+        } else if (keyword.contains('/') && keyword.front() != '/' && toolkit_of(keyword).empty()) {
             refuse(line, "this is an attribute of a module that is not known: " + instead_of(keyword));
         } else if (!toolkit_module.empty() && is_bare_attribute(line)) {
             read_as(line, toolkit_module + '/' + line.from.written, line.from.rest,

@@ -39,8 +39,8 @@ void resolve_variables(chapter_lines lines) {
         if (line.to.size() != 1 || line.to.front().rest.find_first_of("$<") == std::string::npos) continue;
         auto& read = line.to.front();
         bool is_command = read.keyword.starts_with("service_") && read.keyword.ends_with("_cmd");
-        bool is_path = read.keyword.ends_with("_script") || read.keyword == "script_log_file" ||
-                       read.keyword.find('/') != std::string::npos;
+        bool is_path =
+            read.keyword.ends_with("_script") || read.keyword == "script_log_file" || read.keyword.contains('/');
         if (!is_command && !is_path && !read.keyword.starts_with("pev_")) continue;
         auto resolved = with_directories(read.rest, package, !is_path);
         if (resolved == read.rest) continue;

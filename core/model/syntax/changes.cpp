@@ -88,7 +88,7 @@ std::vector<std::string> differing_among(const package_config& from, const packa
     for (const auto& item : after) --count[item];
     std::vector<std::string> list;
     auto add = [&](const text_line& item) {
-        if (std::find(list.begin(), list.end(), item.keyword) == list.end()) list.push_back(item.keyword);
+        if (!std::ranges::contains(list, item.keyword)) list.push_back(item.keyword);
     };
     // Report the first difference first. Skip a line that has only moved.
     for (std::size_t i = 0; i < std::max(before.size(), after.size()); ++i) {

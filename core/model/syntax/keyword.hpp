@@ -77,7 +77,7 @@ struct keyword {
     std::optional<part_kind> part = {};
 
     template <class T>
-    [[nodiscard]] constexpr keyword with(T keyword::*member, T value) const {
+    [[nodiscard]] constexpr keyword with(T keyword::* member, T value) const {
         auto copy = *this;
         copy.*member = value;
         return copy;

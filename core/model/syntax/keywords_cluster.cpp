@@ -69,8 +69,7 @@ void open_node(builder& b, const statement& s) {
 
 void add_site(builder& b, const statement& s, std::vector<std::string>& list) {
     auto name = b.name(s).value_or("");
-    if (std::find(list.begin(), list.end(), name) != list.end())
-        return b.error(s, "a second site " + name, "names of sites that are unique");
+    if (std::ranges::contains(list, name)) return b.error(s, "a second site " + name, "names of sites that are unique");
     if (!name.empty()) list.push_back(std::move(name));
 }
 

@@ -27,7 +27,7 @@ void add_candidate(builder& b, const statement& s) {
     bool earlier_star = package.lines.count("node_name *") != 0 && !star;
     if (earlier_star || (star && !nodes.empty())) {
         b.error(s, "* means all nodes; it cannot stand together with names", "either * or names of nodes");
-    } else if (!star && std::find(nodes.begin(), nodes.end(), *value) != nodes.end()) {
+    } else if (!star && std::ranges::contains(nodes, *value)) {
         b.error(s, "node " + *value + " is named twice",
                 "each node once; the order of the lines is the order of preference");
     } else if (!star && !is_valid_name(*value)) {
@@ -41,7 +41,7 @@ void add_script(builder& b, const statement& s, std::vector<std::string>& list) 
     std::string path;
     b.path(s, path);
     if (path.empty()) return;
-    bool twice = std::find(list.begin(), list.end(), path) != list.end();
+    bool twice = std::ranges::contains(list, path);
     if (twice) b.error(s, path + " stands twice", "each script once");
     if (!twice) list.push_back(path);
 }

@@ -1,5 +1,6 @@
 #include "model/syntax/keywords_plugin.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace mainstay::parsing {
@@ -83,7 +84,7 @@ void read_instance_nodes(builder& b, const statement& s, std::vector<std::string
         return;
     }
     for (auto& name : *words) {
-        bool twice = std::find(nodes.begin(), nodes.end(), name) != nodes.end();
+        bool twice = std::ranges::contains(nodes, name);
         if (twice) b.error(s, "node " + name + " is named twice");
         if (!twice) nodes.push_back(std::move(name));
     }

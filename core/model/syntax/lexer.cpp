@@ -44,7 +44,7 @@ private:
 };
 
 std::string_view without_comment(std::string_view line) {
-    if (line.find('#') == std::string_view::npos) return line;
+    if (!line.contains('#')) return line;
     quote_state state;
     for (std::size_t i = 0; i < line.size(); ++i) {
         if (line[i] == '#' && state.at_word_start()) return line.substr(0, i);
@@ -196,7 +196,7 @@ std::string whole_value(std::string_view rest) {
 }
 
 bool leaves_quote_open(std::string_view rest) {
-    if (rest.find('"') == std::string_view::npos && rest.find('\'') == std::string_view::npos) return false;
+    if (!rest.contains('"') && !rest.contains('\'')) return false;
     quote_state state;
     for (char c : rest) state.take(c);
     return state.open();
@@ -218,13 +218,13 @@ std::string double_quoted(std::string_view value) {
 std::string quoted_word(std::string_view value) {
     auto words = split_words(value);
     bool plain = words && words->size() == 1 && words->front() == value && without_comment(value) == value;
-    return plain && value.find('\n') == std::string_view::npos ? std::string(value) : double_quoted(value);
+    return plain && !value.contains('\n') ? std::string(value) : double_quoted(value);
 }
 
 std::string quoted_whole(std::string_view value) {
     bool plain = !value.empty() && trim(value) == value && without_comment(value) == value &&
                  whole_value(value) == value && !leaves_quote_open(value);
-    return plain && value.find('\n') == std::string_view::npos ? std::string(value) : double_quoted(value);
+    return plain && !value.contains('\n') ? std::string(value) : double_quoted(value);
 }
 
 }  // namespace mainstay

@@ -17,7 +17,7 @@ void watch(package_config& package, const cluster_config& cluster) {
         bool listed = std::any_of(list.begin(), list.end(),
                                   [&address](const auto& item) { return item.subnet == address.subnet; });
         // Of one that no node has an address on nobody could say whether it is up.
-        bool can = std::find(known.begin(), known.end(), address.subnet) != known.end();
+        bool can = std::ranges::contains(known, address.subnet);
         if (!listed && can) list.push_back({address.subnet, false, true});
     }
 }

@@ -145,7 +145,7 @@ std::string completed(const std::string& address, const std::vector<ip_subnet>& 
 void complete_interface(builder& b, const node_config& node, std::vector<std::string>& addresses,
                         const char* keyword_name, std::vector<ip_subnet>& subnets) {
     for (auto& address : addresses) {
-        if (address.find('/') != std::string::npos) continue;
+        if (address.contains('/')) continue;
         auto whole = completed(address, subnets);
         if (!whole.empty()) {
             address = whole;
@@ -154,7 +154,7 @@ void complete_interface(builder& b, const node_config& node, std::vector<std::st
         auto line = node.lines.find(std::string(keyword_name) + ' ' + address);
         b.error_at(line == node.lines.end() ? node.where : line->second, keyword_name,
                    address + " has no prefix, and this machine has no interface on its subnet that could tell it",
-                   address + (address.find(':') == std::string::npos ? "/24" : "/64") +
+                   address + (!address.contains(':') ? "/24" : "/64") +
                        " with the right prefix, or a `subnet` line that contains it");
     }
 }
@@ -163,7 +163,7 @@ void complete_interface(builder& b, const node_config& node, std::vector<std::st
 void complete_package(builder& b, package_config& package, const std::vector<ip_subnet>& subnets, bool sure) {
     std::set<std::string> reported;
     auto complete = [&](std::string& text, const char* keyword_name, const source_position& otherwise) {
-        if (text.empty() || text.find('/') != std::string::npos) return;
+        if (text.empty() || text.contains('/')) return;
         auto network = parse_address(text);
         auto found = std::find_if(subnets.begin(), subnets.end(),
                                   [&network](const ip_subnet& s) { return network && s.network == *network; });
@@ -189,7 +189,7 @@ void complete_subnets(builder& b) {
         auto parsed = parse_subnet(text);
         if (!parsed) return;
         auto network = network_of(*parsed);
-        if (std::find(subnets.begin(), subnets.end(), network) == subnets.end()) subnets.push_back(network);
+        if (!std::ranges::contains(subnets, network)) subnets.push_back(network);
     };
     for (const auto& text : cluster.subnets) add(text);
     for (const auto& node : cluster.nodes) {

@@ -54,8 +54,7 @@ void fencing::device_answered(const view& now, const plugin_answer& answer) {
 void fencing::finish_turn(turn& now) {
     // While this node may not declare others lost, it does not retry fences either.
     if (now.at >= now.clock.judge_after)
-        fencer_.tick(
-            now.state, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
+        fencer_.tick(now.state, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
     fencer_.break_off([&](const auto& request) { return is_back(now, request); }, now.out);
     warn_of_late_fences(now);
     tell_of_failed_tests(now);

@@ -221,7 +221,7 @@ void tell_of_loss(turn& now, node_id target) {
 // here. A machine that was paused has a lease that its own clock, which stood still, believes in for long after that.
 bool is_passed_by(const view& now, std::uint64_t version, const std::string& said) {
     bool newest = !now.raft.active().empty() && now.raft.active().back().set.version == version;
-    return newest && said.find("is out of date") != std::string::npos;
+    return newest && said.contains("is out of date");
 }
 
 }  // namespace

@@ -234,8 +234,9 @@ bool vote_is_owed(const view& now, std::set<node_id>& lenders) {
 // The cluster was founded just now, and some nodes are not in the log yet. They have just said that they are there.
 bool founders_come(const view& now) {
     return now.at - now.times.member_timeout < now.self.founded_at &&
-           std::any_of(now.state.nodes.begin(), now.state.nodes.end(),
-                       [](const auto& item) { return item.second.status == cluster::node_status::unseen; });
+           std::any_of(
+               now.state.nodes.begin(), now.state.nodes.end(),
+               [](const auto& item) { return item.second.status == cluster::node_status::unseen; });
 }
 
 // Other nodes are about to take over our vote, or first our leadership. If this node fell silent before that, they

@@ -65,8 +65,7 @@ std::string excuse_of(const view& now, const package_config& package, const std:
     std::string excuse;
     int chances = 0;
     for (auto item = history.rbegin(); item != history.rend() && age_of(item->when) < std::chrono::hours{1}; ++item) {
-        if (item->package == package.name && item->node == node && item->actor.find(because_of) != std::string::npos)
-            ++chances;
+        if (item->package == package.name && item->node == node && item->actor.contains(because_of)) ++chances;
         const duration later{item->when.us - failed.us};
         const bool is_near =
             age_of(item->when) >= time_to_recover && later >= -trouble_before && later <= trouble_after;

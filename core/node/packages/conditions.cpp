@@ -16,7 +16,7 @@ namespace mainstay::node {
 namespace {
 
 // A start takes a stray unit over, but it runs beside the copy of a service.
-bool is_copy(const std::string& stray) { return stray.find(cluster::stray_service) != std::string::npos; }
+bool is_copy(const std::string& stray) { return stray.contains(cluster::stray_service); }
 
 log_index newest_boot_on(const cluster::state& state, const std::string& source) {
     log_index newest;
@@ -181,16 +181,14 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     auto subject = package + ' ' + event + ' ' + now.self.name;
     auto alarm = now.state.alarms.find(subject);
     bool stands = alarm != now.state.alarms.end();
-    if (stands && said.empty() && !strays_.ports_seen &&
-        alarm->second.text.find(cluster::needs_port) != std::string::npos)
-        return;
+    if (stands && said.empty() && !strays_.ports_seen && alarm->second.text.contains(cluster::needs_port)) return;
     // After a repair the next lack may show. The log may alter a text, so we also compare with what we last sent.
     bool is_outdated = stands && std::string_view(event) == cluster::program_event &&
                        !alarm->second.text.ends_with(said) && lacks_said_[package] != said;
     // A disk keeps the package from starting, so it must not hide behind an address or a server.
     if (stands && std::string_view(event) == cluster::stray_event) {
         const bool is_server = said.starts_with("resource ");
-        const bool is_disk = !is_server && said.find(stray_mount) != std::string::npos;
+        const bool is_disk = !is_server && said.contains(stray_mount);
         // A new daemon, or a resource with a new name, may still wait for the status of that server.
         if (said.empty() && strays_.not_seen_down.contains(package) && !is_copy(alarm->second.text) &&
             cluster::tells_of_stray_server(alarm->second.text) && !is_running_on_self(now, package))
@@ -209,9 +207,7 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
         return;
     if (std::string_view(event) == cluster::program_event) lacks_said_[package] = said;
     // A new daemon has read the programs before systemd has answered.
-    if (said.empty() && !strays_.complete &&
-        now.state.alarms.at(subject).text.find(unit_not_loaded) != std::string::npos)
-        return;
+    if (said.empty() && !strays_.complete && now.state.alarms.at(subject).text.contains(unit_not_loaded)) return;
     string_pairs details{{"target", now.self.name}};
     if (!said.empty()) details.emplace_back("said", said);
     now.ask.submit_about(

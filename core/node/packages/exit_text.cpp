@@ -15,7 +15,7 @@ bool is_complaint(std::string line) {
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
     constexpr std::array words{"error",  "fatal",  "failed",    "cannot",  "can't",          "could not",
                                "unable", "denied", "not found", "no such", "does not exist", "already in use"};
-    return std::any_of(words.begin(), words.end(), [&line](auto word) { return line.find(word) != std::string::npos; });
+    return std::any_of(words.begin(), words.end(), [&line](auto word) { return line.contains(word); });
 }
 
 // The guard keeps only the end of an output, so a line may also begin in the middle of a UTF-8 character.
@@ -38,7 +38,7 @@ std::string last_line(const std::string& text) {
         auto from = begin == std::string::npos ? 0 : begin + 1;
         auto line = whole_characters(std::string_view(rest).substr(from, end - from + 1), shown_max);
         // "Try 'sleep --help' for more information." comes after what was wrong.
-        if (!line.starts_with("Try ") || line.find("--help") == std::string::npos) return line;
+        if (!line.starts_with("Try ") || !line.contains("--help")) return line;
         if (last.empty()) last = line;
         rest.resize(from);
     }
@@ -72,7 +72,7 @@ std::string lines_that_say_why(const std::string& text) {
 
 std::string how_it_ended(const process_exited& item) {
     if (item.code == unseen_end) return "ended while nobody watched it";
-    if (item.code == unseen_exit_code && !item.timed_out && item.tail.find(nobody_saw_the_end) != std::string::npos)
+    if (item.code == unseen_exit_code && !item.timed_out && item.tail.contains(nobody_saw_the_end))
         return "ended with an exit code that nobody saw";
     std::string text = item.timed_out  ? "did not end in time"
                        : item.code < 0 ? "killed by signal " + std::to_string(-item.code)
@@ -87,7 +87,7 @@ std::string words_of(const std::string& part, const std::string& said) {
 
 std::string how_it_ended(const plugin_answer& item) {
     std::string text = to_string(item.outcome);
-    if (item.text.find(before_output) != std::string::npos) return words_of(text, last_line(item.text));
+    if (item.text.contains(before_output)) return words_of(text, last_line(item.text));
     return item.text.empty() ? text : text + before_output + last_line(item.text);
 }
 

@@ -145,7 +145,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     seen.gone = gone;
     if (!gone) seen.failed_tries = 0;
     if (answer.outcome == call_outcome::ok) seen.was_unwatched = false;
-    const bool is_own_word = answer.text.find(before_output) == std::string::npos;  // a user may choose an output
+    const bool is_own_word = !answer.text.contains(before_output);  // a user may choose an output
     bool on_its_way = is_own_word && !gone && answer.text.ends_with(unit_on_its_way);
     bool is_back = is_own_word && answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;

@@ -18,7 +18,7 @@ void part_list::want(const package_config& package, const std::vector<part_kind>
     wanted_ = parts_of(package);
     std::erase_if(wanted_, [&only](const part& item) {
         auto kind = is_begun_by_script(item.kind) ? part_kind::control_script : item.kind;
-        return !only.empty() && std::find(only.begin(), only.end(), kind) == only.end();
+        return !only.empty() && !std::ranges::contains(only, kind);
     });
     compare(package);
 }

@@ -58,7 +58,7 @@ std::string in_a_row(const std::vector<std::string>& words) {
 }
 
 bool has_died(const plugin_answer& answer) {
-    return answer.outcome == call_outcome::unknown && answer.text.find(no_answer_to_stop) != std::string::npos;
+    return answer.outcome == call_outcome::unknown && answer.text.contains(no_answer_to_stop);
 }
 
 void append_failure(std::string& all, const std::string& more) { all += (all.empty() ? "" : "; then ") + more; }

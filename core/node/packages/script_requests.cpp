@@ -32,7 +32,7 @@ bool asks_to_run(situation& now, const services& running, const script_call& ask
                           (known.empty() ? "none" : known),
                       out);
     }
-    if (asked.text.empty() || asked.text.size() > command_bytes_max || asked.text.find('\0') != std::string::npos)
+    if (asked.text.empty() || asked.text.size() > command_bytes_max || asked.text.contains('\0'))
         return refuse(admin, "the command of " + name + " is empty, too long or holds a zero byte", out);
     if (running.runs(asked.name) || (!held->command.empty() && !running.has_ended_early(asked.name)))
         return refuse(admin, name + " runs already", out);

@@ -26,8 +26,8 @@ constexpr duration first_moment{2'000'000};
 // and the whole tree ends with it.
 std::string for_shell(const std::string& command) {
     auto plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("_/.,:+@%^-=${} \t", c) != nullptr; };
-    bool simple = command.starts_with('/') && command.find('\0') == std::string::npos &&
-                  std::all_of(command.begin(), command.end(), plain);
+    bool simple =
+        command.starts_with('/') && !command.contains('\0') && std::all_of(command.begin(), command.end(), plain);
     return simple ? "exec " + command : command;
 }
 

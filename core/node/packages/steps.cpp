@@ -88,7 +88,7 @@ std::optional<step> next_of_change(const situation& now, const stuck_parts& stuc
 
 // The layers of an overlay are in its options.
 bool rests_on(const filesystem_config& one, const filesystem_config& other) {
-    return one.type == "overlay" || one.mount_options.find(plain_path(other.directory)) != std::string::npos;
+    return one.type == "overlay" || one.mount_options.contains(plain_path(other.directory));
 }
 
 // Neither is mounted in the other, or comes out of it as a bind mount or an image does.

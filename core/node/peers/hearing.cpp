@@ -94,7 +94,7 @@ bool is_about_to_return(const view& now, node_id other) {
 namespace {
 
 // The end of the last gap in which this node has heard no majority of the voters.
-time_point majority_since(const view& now, time_point peer::*gap_ended) {
+time_point majority_since(const view& now, time_point peer::* gap_ended) {
     const auto& voters = now.raft.active().back().set.voters;
     std::vector<time_point> since;
     for (const auto& item : voters) {

@@ -22,7 +22,7 @@ namespace {
 
 // The slowest instance counts.
 void warn_of_short_limit(const cluster::state& now, const package_config& package, const char* keyword,
-                         std::optional<duration> limit, std::optional<duration> cluster::package_state::*last_time,
+                         std::optional<duration> limit, std::optional<duration> cluster::package_state::* last_time,
                          problems& found) {
     duration took{0};
     for (const auto& instance : now.instances(package))
@@ -154,8 +154,8 @@ bool is_about_to_start(const cluster::state& now, const std::string& name) {
 
 bool names_address(const std::string& command, const std::string& address) {
     const auto text = ' ' + command + ' ';
-    const std::string_view signs = address.find(':') == std::string::npos ? "0123456789" : "0123456789abcdef:";
-    auto goes_on = [&](std::size_t at) { return signs.find(text[at]) != std::string_view::npos; };
+    const std::string_view signs = !address.contains(':') ? "0123456789" : "0123456789abcdef:";
+    auto goes_on = [&](std::size_t at) { return signs.contains(text[at]); };
     for (auto at = text.find(address); at != std::string::npos; at = text.find(address, at + 1))
         if (!goes_on(at - 1) && !goes_on(at + address.size())) return true;
     return false;

@@ -14,8 +14,8 @@ namespace {
 using json = nlohmann::ordered_json;
 using kind = forecast_refusal::kind;
 
-tl::unexpected<forecast_refusal> refuse(kind what, std::string message, std::string hint = {}) {
-    return tl::make_unexpected(forecast_refusal{what, std::move(message), std::move(hint)});
+std::unexpected<forecast_refusal> refuse(kind what, std::string message, std::string hint = {}) {
+    return std::unexpected(forecast_refusal{what, std::move(message), std::move(hint)});
 }
 
 // One of them being read.
@@ -29,7 +29,7 @@ public:
         auto what = text("kind");
         if (what == "fail_node" || what == "return_node") {
             auto node = find_node();
-            if (!node) return tl::make_unexpected(node.error());
+            if (!node) return std::unexpected(node.error());
             if (what == "fail_node") return policy::node_fails{*node};
             return policy::node_returns{*node};
         }
@@ -64,8 +64,8 @@ private:
     [[nodiscard]] policy::happening command(cluster::command_body body) const {
         return policy::asked{actor_, std::move(body)};
     }
-    static tl::unexpected<forecast_refusal> unknown(const std::string& message, const std::string& word,
-                                                    const std::vector<std::string>& known) {
+    static std::unexpected<forecast_refusal> unknown(const std::string& message, const std::string& word,
+                                                     const std::vector<std::string>& known) {
         std::vector<std::string_view> words(known.begin(), known.end());
         return refuse(kind::unknown, message, nearest_word(word, words));
     }
@@ -111,7 +111,7 @@ private:
 
     forecast_answer<policy::happening> fail_link() const {
         auto node = find_node();
-        if (!node) return tl::make_unexpected(node.error());
+        if (!node) return std::unexpected(node.error());
         auto name = text("link");
         if (name.empty()) return policy::link_fails{*node, {}};
         std::vector<std::string> known;
@@ -124,7 +124,7 @@ private:
 
     forecast_answer<policy::happening> fail_subnet() const {
         auto node = find_node();
-        if (!node) return tl::make_unexpected(node.error());
+        if (!node) return std::unexpected(node.error());
         auto name = text("subnet");
         auto known = state_.monitored_subnets();
         for (const auto& subnet : known) {
@@ -137,7 +137,7 @@ private:
 
     forecast_answer<policy::happening> resource() const {
         auto node = find_node();
-        if (!node) return tl::make_unexpected(node.error());
+        if (!node) return std::unexpected(node.error());
         auto name = text("resource");
         if (state_.find_resource(name) != nullptr)
             return command(cluster::resource_set{name, text("node"), text("value")});
@@ -204,7 +204,7 @@ forecast_answer<std::vector<policy::happening>> read_happenings(const cluster::s
     for (const auto& item : list) {
         if (!item.is_object()) return refuse(kind::nonsense, "each of happenings is an object", R"({"kind":...})");
         auto found = one.read(item);
-        if (!found) return tl::make_unexpected(found.error());
+        if (!found) return std::unexpected(found.error());
         out.push_back(std::move(*found));
     }
     if (out.empty()) out.emplace_back(policy::nothing_new{});
@@ -260,14 +260,14 @@ forecast_answer<std::string> first_forecast_json(const std::string& canonical, c
     if (!first) return refuse(kind::refused, first.error().message);
     if (happenings == "[]") return forecast_json(first->after, *first);
     auto list = read_happenings(first->after, happenings, {}, "administrator");
-    if (!list) return tl::make_unexpected(list.error());
+    if (!list) return std::unexpected(list.error());
     auto seen = policy::foresee_first(canonical, *list);
     if (!seen) return refuse(kind::refused, seen.error().message);
     return forecast_json(first->after, *seen);
 }
 
 result<std::string> described_forecast_json(const policy::described& told) {
-    return policy::foresee_described(told).map([](const auto& seen) { return forecast_json(seen.after, seen); });
+    return policy::foresee_described(told).transform([](const auto& seen) { return forecast_json(seen.after, seen); });
 }
 
 }  // namespace mainstay::runtime

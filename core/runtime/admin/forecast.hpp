@@ -19,7 +19,7 @@ struct forecast_refusal {
     std::string hint;  // what was expected, or the nearest known word
 };
 template <class T>
-using forecast_answer = tl::expected<T, forecast_refusal>;
+using forecast_answer = std::expected<T, forecast_refusal>;
 
 // The `happenings` of a request, in order. `applied` are the canonical texts of those of kind `apply`.
 [[nodiscard]] forecast_answer<std::vector<policy::happening>> read_happenings(const cluster::state& state,

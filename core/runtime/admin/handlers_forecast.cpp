@@ -21,7 +21,7 @@ namespace {
 
 forecast_answer<policy::forecast> or_refusal(result<policy::forecast> found) {
     if (found) return std::move(*found);
-    return tl::make_unexpected(forecast_refusal{forecast_refusal::kind::refused, found.error().message, {}});
+    return std::unexpected(forecast_refusal{forecast_refusal::kind::refused, found.error().message, {}});
 }
 
 void not_foreseen(const admin_request& r, const forecast_refusal& why, admin_error refusal, const json& if_refused) {
@@ -36,7 +36,7 @@ void answer_forecast(admin_request& r, See see, json more, const json& if_refuse
     auto refusal = from.leader || !r.state().formed() ? refused : no_leader;
     auto work = [now = r.copy_of_state(), from, see = std::move(see)]() -> forecast_answer<std::string> {
         auto found = see(*now, from);
-        if (!found) return tl::make_unexpected(found.error());
+        if (!found) return std::unexpected(found.error());
         return forecast_json(*now, *found);
     };
     r.beside_core(std::move(work), [more = std::move(more), refusal, if_refused](admin_request& self, auto told) {
@@ -59,7 +59,7 @@ void simulate_with(admin_request& r, const std::vector<std::string>& texts) {
     auto see = [asked, texts, actor = r.actor()](const cluster::state& now,
                                                  const policy::outset& from) -> forecast_answer<policy::forecast> {
         auto list = read_happenings(now, asked, texts, actor);
-        if (!list) return tl::make_unexpected(list.error());
+        if (!list) return std::unexpected(list.error());
         return or_refusal(policy::foresee(now, from, *list));
     };
     answer_forecast(r, std::move(see), json::object());

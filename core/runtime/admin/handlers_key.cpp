@@ -83,7 +83,7 @@ result<std::vector<std::string>> receivers_of_key(const admin_request& r) {
     const auto now = r.core().look(boot_now());
     std::vector<std::string> nodes;
     for (const auto& node : r.state().config.cluster.nodes) {
-        if (node.name == own || std::find(without.begin(), without.end(), node.name) != without.end()) continue;
+        if (node.name == own || std::ranges::contains(without, node.name)) continue;
         if (!hears(now, node.name))
             return fail("node " + node.name + " is not heard, and would be left with the former key: start " +
                         "it first, or leave it out with --without " + node.name);
@@ -95,7 +95,7 @@ result<std::vector<std::string>> receivers_of_key(const admin_request& r) {
     const auto& voters = r.core().log().active().back().set.voters;
     auto with = std::count_if(voters.begin(), voters.end(), [&](const auto& item) {
         auto name = r.state().node_name(item.node);
-        return name == own || std::find(nodes.begin(), nodes.end(), name) != nodes.end();
+        return name == own || std::ranges::contains(nodes, name);
     });
     if (!without.empty() && 2 * static_cast<std::size_t>(with) <= voters.size())
         return fail("the nodes with the new key would have no quorum: switch " + without.front() +

@@ -19,7 +19,7 @@ std::vector<std::string> hints_about_all(const admin_backend& backend, const std
     auto links = backend.links();
     for (const auto& link : links)
         for (const auto& peer : link.peers)
-            if (std::find(names.begin(), names.end(), peer.name) == names.end()) names.push_back(peer.name);
+            if (!std::ranges::contains(names, peer.name)) names.push_back(peer.name);
     return link_hints(links, names, said, boot_now());
 }
 

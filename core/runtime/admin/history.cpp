@@ -32,8 +32,7 @@ json entry(const node::happened& item) {
 
 bool is_about(const node::happened& item, const std::string& package, const std::string& node) {
     bool ended = std::any_of(item.details.begin(), item.details.end(), [&package](const auto& detail) {
-        return detail.first == cluster::ended_detail &&
-               (" " + detail.second + " ").find(" " + package + " ") != std::string::npos;
+        return detail.first == cluster::ended_detail && (" " + detail.second + " ").contains(" " + package + " ");
     });
     return (package.empty() || item.package == package || ended) && (node.empty() || item.node == node);
 }

@@ -32,7 +32,7 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
     const auto unreadable = nodes_with_other_key(links, now);
     std::vector<std::string> out;
     for (const auto& link : links)
-        if (link.local_fault && !link.text.empty() && said.find(link.text) == std::string_view::npos)
+        if (link.local_fault && !link.text.empty() && !said.contains(link.text))
             out.push_back("heartbeat link " + link.name + " does not work on this node: " + link.text);
     const auto faults = std::ssize(out);
     std::string other_key;

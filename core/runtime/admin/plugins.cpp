@@ -53,7 +53,7 @@ json summary(const plugin::listed_plugin& item, const configuration& config) {
 }
 
 bool has_changed_since(const std::filesystem::path& file, wall_time when) {
-    struct stat info {};
+    struct stat info{};
     return ::stat(file.c_str(), &info) == 0 && info.st_ctim.tv_sec * 1'000'000 + info.st_ctim.tv_nsec / 1000 > when.us;
 }
 

@@ -423,7 +423,7 @@ admin_server::~admin_server() = default;
 result<std::unique_ptr<admin_server>> admin_server::open(asio::io_context& loop, const std::string& path,
                                                          admin_backend& backend) {
     auto made = std::make_unique<body>(loop, backend, path);
-    if (auto listens = listen_at(made->acceptor, path); !listens) return tl::make_unexpected(listens.error());
+    if (auto listens = listen_at(made->acceptor, path); !listens) return std::unexpected(listens.error());
     made->accept();
     return std::unique_ptr<admin_server>(new admin_server(std::move(made)));
 }

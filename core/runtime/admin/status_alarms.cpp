@@ -114,7 +114,7 @@ private:
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
     [[nodiscard]] const char* either_end(const std::string& alarm, const std::string& text) const {
         const auto end = alarm.find(cluster::link_alarm("", ""));
-        if (end == std::string::npos || text.find(cluster::own_link_fault) != std::string::npos) return "";
+        if (end == std::string::npos || text.contains(cluster::own_link_fault)) return "";
         if (cluster::nodes_up(state_) < 2)
             return ". That was seen while another node was up, and the fault may have been at its end";
         if (cluster::nodes_up(state_) == 2) return ". With two nodes, the fault may be at either end";

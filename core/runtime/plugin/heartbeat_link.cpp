@@ -15,7 +15,7 @@ result<heartbeat_link> heartbeat_link::create(library from, const instance_confi
         return fail(fmt::format("{}: {} is a {} plugin, a heartbeat plugin is needed here", config.instance,
                                 from.info().name, to_string(from.info().kind)));
     auto made = instance::create(std::move(from), config, std::move(callbacks));
-    if (!made) return tl::make_unexpected(made.error());
+    if (!made) return std::unexpected(made.error());
     return heartbeat_link(std::move(*made));
 }
 

@@ -126,16 +126,15 @@ private:
 
 result<instance> make_instance(const instance_config& config, outlet& out) {
     auto code = load(config.file);
-    if (!code) return tl::make_unexpected(code.error());
+    if (!code) return std::unexpected(code.error());
     if (code->info().kind == kind::heartbeat)
         return fail(fmt::format("{}: heartbeat plugins run inside the daemon", config.file));
-    return instance::create(std::move(*code), config,
-                            {[&out](severity level, std::string_view text) {
-                                 out.say(log_line{level, std::string(text)});
-                             },
-                             [&out](severity level, std::string_view name, const field_map& fields) {
-                                 out.say(event{level, std::string(name), fields});
-                             }});
+    return instance::create(
+        std::move(*code), config,
+        {[&out](severity level, std::string_view text) { out.say(log_line{level, std::string(text)}); },
+         [&out](severity level, std::string_view name, const field_map& fields) {
+             out.say(event{level, std::string(name), fields});
+         }});
 }
 
 void serve_instance(instance& plugin, inlet& in, outlet& out) {

@@ -60,7 +60,7 @@ int try_out(int socket) {
 // `systemctl kill` and a forced reboot signal every process. The daemon then halts its packages, and needs their
 // plugins. A handler, because the programs that a plugin runs would inherit SIG_IGN.
 void outlive_sigterm() {
-    struct sigaction how {};
+    struct sigaction how{};
     how.sa_handler = [](int) {};
     how.sa_flags = SA_RESTART;
     ::sigaction(SIGTERM, &how, nullptr);

@@ -100,7 +100,7 @@ private:
 
 void describe_here(const fs::path& file, int out) {
     auto loaded = load(file);
-    result<plugin_info> info = loaded ? result<plugin_info>(loaded->info()) : tl::make_unexpected(loaded.error());
+    result<plugin_info> info = loaded ? result<plugin_info>(loaded->info()) : std::unexpected(loaded.error());
     write_all(out, encode_descriptions({{file, std::move(info)}}));
 }
 

@@ -94,7 +94,7 @@ result<plugin_info> read_info(const mainstay_plugin& table) {
         mainstay_param raw{};
         std::memcpy(&raw, reinterpret_cast<const char*>(table.params) + std::size_t{i} * table.param_size, sizeof raw);
         auto param = read_param(raw);
-        if (!param) return tl::make_unexpected(param.error());
+        if (!param) return std::unexpected(param.error());
         if (!seen.insert(param->name).second) return fail(fmt::format("parameter {} is there twice", param->name));
         info.params.push_back(std::move(*param));
     }

@@ -122,9 +122,7 @@ std::vector<row> rows() {
         {"package start on a node, cluster halted", halted, cluster::package_start_asked{"web", "n1"},
          "hactl cluster run"},
         {"package start on a disabled node",
-         [](cluster_lab& lab) {
-             lab.say(cluster::package_switching{"web", "n2", false}, "bob@n1");
-         },
+         [](cluster_lab& lab) { lab.say(cluster::package_switching{"web", "n2", false}, "bob@n1"); },
          cluster::package_start_asked{"web", "n2"}, "hactl package enable web --node n2"},
         {"package start with nowhere to go", [](cluster_lab& lab) { lab.lose(n1), lab.lose(n2); },
          cluster::package_start_asked{"web", ""}, "hactl explain web"},

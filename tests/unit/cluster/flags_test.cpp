@@ -62,26 +62,15 @@ const std::vector<flag_row>& flag_rows() {
         {"halt script timeout", [](cluster_lab& lab) { lab.report("web", report::halt_timeout); }, flag::off, flag::on,
          package_phase::halt_failed},
         {"disable by the administrator",
-         [](cluster_lab& lab) {
-             lab.say(cluster::package_switching{"web", "", false});
-         },
-         flag::off, flag::on, package_phase::running},
-        {"disable on the node",
-         [](cluster_lab& lab) {
-             lab.say(cluster::package_switching{"web", "n1", false});
-         },
+         [](cluster_lab& lab) { lab.say(cluster::package_switching{"web", "", false}); }, flag::off, flag::on,
+         package_phase::running},
+        {"disable on the node", [](cluster_lab& lab) { lab.say(cluster::package_switching{"web", "n1", false}); },
          flag::on, flag::off, package_phase::running},
         {"node lost", [](cluster_lab& lab) { lab.lose(n1); }, flag::on, flag::on, package_phase::running},
-        {"node halt",
-         [](cluster_lab& lab) {
-             lab.say(cluster::node_admin{"n1", false});
-         },
-         flag::on, flag::on, package_phase::running},
-        {"move",
-         [](cluster_lab& lab) {
-             lab.say(cluster::package_move{"web", "n2"});
-         },
-         flag::on, flag::on, package_phase::running},
+        {"node halt", [](cluster_lab& lab) { lab.say(cluster::node_admin{"n1", false}); }, flag::on, flag::on,
+         package_phase::running},
+        {"move", [](cluster_lab& lab) { lab.say(cluster::package_move{"web", "n2"}); }, flag::on, flag::on,
+         package_phase::running},
     };
     return all;
 }

@@ -1,5 +1,6 @@
 // Whole commands against a scripted mainstayd.
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <catch2/catch.hpp>
 #include <cstdlib>
@@ -256,7 +257,7 @@ TEST_CASE("key new writes a key once, for root alone") {
     auto key = read_file(path);
     CHECK(key.size() == 65);
     CHECK(key.find_first_not_of("0123456789abcdef\n") == std::string::npos);
-    struct stat info {};
+    struct stat info{};
     REQUIRE(::stat(path.c_str(), &info) == 0);
     CHECK((info.st_mode & 07777) == 0600);
     auto again = run_command({"key", "new", path});

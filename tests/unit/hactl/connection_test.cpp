@@ -10,8 +10,8 @@ using nlohmann::json;
 
 namespace {
 
-tl::expected<json, call_error> call_with(std::vector<std::string> pieces, std::vector<std::string>* steps = nullptr,
-                                         std::int64_t limit_ms = 60'000) {
+std::expected<json, call_error> call_with(std::vector<std::string> pieces, std::vector<std::string>* steps = nullptr,
+                                          std::int64_t limit_ms = 60'000) {
     scripted_server server({{"m", std::move(pieces)}});
     auto connected = server.connect();
     return connected.call(

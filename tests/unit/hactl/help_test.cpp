@@ -35,7 +35,7 @@ TEST_CASE("the manual page has every command") {
 
 TEST_CASE("a shell completes commands, options, and what the cluster has") {
     mainstay::hactl::surroundings nobody;
-    nobody.connect = [](const std::string&) { return tl::make_unexpected(call_error{}); };
+    nobody.connect = [](const std::string&) { return std::unexpected(call_error{}); };
     using words = std::vector<std::string>;
     CHECK(completions(nobody, {"pa"}) == words{"package"});
     CHECK(completions(nobody, {"package", "m"}) == words{"maintenance", "move"});

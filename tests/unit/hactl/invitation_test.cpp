@@ -32,7 +32,7 @@ result<bytes> answer_to(const std::string& token, const std::string& token_there
     ends pair;
     std::thread other([&] {
         auto talk = sealed_talk::begin(pair.fds[1], *key_of_token(token_there), false);
-        auto heard = talk ? talk->hear() : tl::make_unexpected(talk.error());
+        auto heard = talk ? talk->hear() : std::unexpected(talk.error());
         if (heard) (void)talk->say("you said " + *heard);
         ::shutdown(pair.fds[1], SHUT_RDWR);
     });

@@ -29,8 +29,10 @@ result_of_script run(const std::string& name, const std::vector<std::string>& wo
     if (name == "cmsetresource" || name == "cmgetresource")
         method = name == "cmsetresource" ? "resource.set" : "resource.get";
     if (name == "cmmodnet") method = words.front() == "-a" ? "script.add_address" : "script.remove_address";
-    scripted_server server(answer.empty() ? std::vector<exchange>{} : std::vector<exchange>{{method, {answer + "\n"}}});
-    around.connect = [&](const std::string&) -> tl::expected<connection, call_error> { return server.connect(); };
+    std::vector<exchange> script;
+    if (!answer.empty()) script.push_back({method, {answer + "\n"}});
+    scripted_server server(std::move(script));
+    around.connect = [&](const std::string&) -> std::expected<connection, call_error> { return server.connect(); };
     out.code = run_script_command(name, words, around);
     auto requests = server.requests();
     if (!requests.empty()) out.request = requests.front();

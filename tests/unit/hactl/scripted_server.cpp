@@ -68,7 +68,7 @@ outcome run_command(const std::vector<std::string>& arguments, std::vector<excha
     around.config_dir = config_dir;
     around.plugin_dir = "/nonexistent";
     around.version = "0.0.0";
-    around.connect = [&](const std::string& path) -> tl::expected<connection, call_error> {
+    around.connect = [&](const std::string& path) -> std::expected<connection, call_error> {
         if (!reachable) return connection::open(path);
         return server.connect();
     };

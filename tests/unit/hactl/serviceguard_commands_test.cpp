@@ -142,8 +142,8 @@ ending without_daemon(const std::string& name, const std::string& line) {
     around.to.out = [&end](std::string_view text) { end.out += text; };
     around.to.err = [&end](std::string_view text) { end.err += text; };
     around.state_dir = around.config_dir = "/nonexistent";
-    around.connect = [](const std::string&) -> tl::expected<hactl::connection, hactl::call_error> {
-        return tl::make_unexpected(hactl::call_error{hactl::exit_code::unreachable, "nobody is there", {}});
+    around.connect = [](const std::string&) -> std::expected<hactl::connection, hactl::call_error> {
+        return std::unexpected(hactl::call_error{hactl::exit_code::unreachable, "nobody is there", {}});
     };
     REQUIRE(is_command(name));
     end.code = run_command(name, words_in(line), around);
@@ -191,8 +191,8 @@ TEST_CASE("cm: cmapplyconf does not take a cluster for new because its configura
     around.to.out = around.to.err = [&err](std::string_view text) { err += text; };
     around.state_dir = around.config_dir = "/nonexistent";
     int calls = 0;
-    around.connect = [&](const std::string&) -> tl::expected<hactl::connection, hactl::call_error> {
-        if (++calls == 1) return tl::make_unexpected(hactl::call_error{hactl::exit_code::unreachable, "busy", {}});
+    around.connect = [&](const std::string&) -> std::expected<hactl::connection, hactl::call_error> {
+        if (++calls == 1) return std::unexpected(hactl::call_error{hactl::exit_code::unreachable, "busy", {}});
         return servers.emplace_back(script{{"status", {"{\"id\":@ID,\"result\":{\"formed\":true}}\n"}}}).connect();
     };
     CHECK(run_command("cmapplyconf", {"-C", MAINSTAY_SOURCE_DIR "/examples/two-node/cluster.conf"}, around) == 1);

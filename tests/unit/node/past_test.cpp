@@ -31,8 +31,8 @@ struct story {
         lab.run("web", n2);
         moved = newest(lab);
     }
-    [[nodiscard]] tl::expected<cluster::state, wall_time> at(const consensus::durable_state& kept,
-                                                             wall_time when) const {
+    [[nodiscard]] std::expected<cluster::state, wall_time> at(const consensus::durable_state& kept,
+                                                              wall_time when) const {
         auto log = raft_of(kept);
         return nodes::state_at(log.log(), lab.state.applied, when);
     }

@@ -90,8 +90,7 @@ TEST_CASE("heartbeat-serial: datagrams cross as fast as the line, not faster") {
     std::vector<std::string> got;
     const auto began = now();
     for (int i = 0; i < 5; ++i) REQUIRE(a.send(now(), 1, send_kind::log, std::string(192, static_cast<char>('a' + i))));
-    REQUIRE(drive(
-        a, b, [&] { return got.size() == 5; }, [&](std::string_view what) { got.emplace_back(what); }));
+    REQUIRE(drive(a, b, [&] { return got.size() == 5; }, [&](std::string_view what) { got.emplace_back(what); }));
     // 1000 bytes of 10 bits.
     CHECK(now() - began > duration{950'000});
     CHECK(got.front() == std::string(192, 'a'));

@@ -406,10 +406,7 @@ TEST_CASE_METHOD(bmc_lab, "the time of an off, beside fence_ipmilan", "[.measure
     const auto agent = "fence_ipmilan -P -a 127.0.0.1 -l admin -S 'cat " + key + "' -o off -C 3";
     const std::map<std::string, std::function<void()>> ways{
         {"stonith-ipmi", [&] { ours({}); }},
-        {"stonith-ipmi, cipher 3",
-         [&] {
-             ours({{"cipher", "3"}});
-         }},
+        {"stonith-ipmi, cipher 3", [&] { ours({{"cipher", "3"}}); }},
         {"fence_ipmilan -C 3", [&] { net.shell(agent); }},
         {"fence_ipmilan -C 3 --power-wait 0", [&] { net.shell(agent + " --power-wait 0"); }}};
     std::map<std::string, std::vector<std::int64_t>> times;

@@ -38,10 +38,10 @@ struct forecast_lab : policy_lab {
     }
 };
 
-const policy::forecast_package& package(const policy::forecast& seen, const std::string& name) {
+const policy::forecast_package& package(const policy::forecast& seen, std::string_view name) {
     for (const auto& item : seen.packages)
         if (item.name == name) return item;
-    FAIL("no package " + name);
+    FAIL("no package " + std::string(name));
     return seen.packages.front();
 }
 

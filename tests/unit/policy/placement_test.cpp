@@ -21,59 +21,36 @@ const std::vector<row>& rows() {
         {"first of its list", [](policy_lab&) {}, "n1"},
         {"first is lost", [](policy_lab& lab) { lab.lose(n1); }, "n2"},
         {"first is silent, not yet lost", [](policy_lab& lab) { lab.view.silent[n1] = true; }, ""},
-        {"first is halted",
-         [](policy_lab& lab) {
-             lab.say(cluster::node_admin{"n1", false});
-         },
-         "n2"},
+        {"first is halted", [](policy_lab& lab) { lab.say(cluster::node_admin{"n1", false}); }, "n2"},
         {"first is drained",
          [](policy_lab& lab) {
              lab.say(cluster::cluster_event{n1, "ups", "ups_on_battery", "warning", {}});
              lab.say(cluster::power_action{n1, true, "ups"});
          },
          "n2"},
-        {"first is disabled for it",
-         [](policy_lab& lab) {
-             lab.say(cluster::package_switching{"web", "n1", false});
-         },
+        {"first is disabled for it", [](policy_lab& lab) { lab.say(cluster::package_switching{"web", "n1", false}); },
          "n2"},
         {"first is disabled for another",
-         [](policy_lab& lab) {
-             lab.say(cluster::package_switching{"db", "n1", false});
-         },
-         "n1"},
+         [](policy_lab& lab) { lab.say(cluster::package_switching{"db", "n1", false}); }, "n1"},
         {"first failed with exit 2",
          [](policy_lab& lab) { lab.start("web", n1), lab.report("web", report::start_exit_2); }, "n2"},
         {"failed with exit 1", [](policy_lab& lab) { lab.start("web", n1), lab.report("web", report::start_exit_1); },
          ""},
-        {"switching off",
-         [](policy_lab& lab) {
-             lab.say(cluster::package_switching{"web", "", false});
-         },
-         ""},
+        {"switching off", [](policy_lab& lab) { lab.say(cluster::package_switching{"web", "", false}); }, ""},
         {"switching off, asked to start",
          [](policy_lab& lab) {
              lab.say(cluster::package_switching{"web", "", false});
              lab.say(cluster::package_start_asked{"web", ""});
          },
          "n1"},
-        {"asked to start on the second",
-         [](policy_lab& lab) {
-             lab.say(cluster::package_start_asked{"web", "n2"});
-         },
+        {"asked to start on the second", [](policy_lab& lab) { lab.say(cluster::package_start_asked{"web", "n2"}); },
          "n2"},
         {"the node asked for was lost since",
-         [](policy_lab& lab) {
-             lab.say(cluster::package_start_asked{"web", "n2"}), lab.lose(n2);
-         },
-         "n1"},
+         [](policy_lab& lab) { lab.say(cluster::package_start_asked{"web", "n2"}), lab.lose(n2); }, "n1"},
         {"everything halted", [](policy_lab& lab) { lab.say(cluster::cluster_admin{false}); }, ""},
         {"no node of the list left", [](policy_lab& lab) { lab.lose(n1), lab.lose(n2); }, ""},
         {"battery rather last",
-         [](policy_lab& lab) {
-             lab.say(cluster::cluster_event{n2, "ups", "ups_on_battery", "warning", {}});
-         },
-         "n2"},
+         [](policy_lab& lab) { lab.say(cluster::cluster_event{n2, "ups", "ups_on_battery", "warning", {}}); }, "n2"},
         {"battery rather than nowhere",
          [](policy_lab& lab) {
              lab.say(cluster::cluster_event{n2, "ups", "ups_on_battery", "warning", {}}), lab.lose(n2);
@@ -149,27 +126,14 @@ TEST_CASE("what makes a running package leave") {
     for (const auto& item : {
              leaving{"nothing", [](policy_lab&) {}, ""},
              leaving{"its flag switched off",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::package_switching{"web", "", false});
-                     },
-                     ""},
+                     [](policy_lab& lab) { lab.say(cluster::package_switching{"web", "", false}); }, ""},
              leaving{"its node disabled",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::package_switching{"web", "n1", false});
-                     },
-                     ""},
+                     [](policy_lab& lab) { lab.say(cluster::package_switching{"web", "n1", false}); }, ""},
              leaving{"halt", [](policy_lab& lab) { lab.say(cluster::package_halt_asked{"web"}, "alice@n2"); },
                      "alice@n2"},
-             leaving{"node halt",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::node_admin{"n1", false}, "bob@n2");
-                     },
+             leaving{"node halt", [](policy_lab& lab) { lab.say(cluster::node_admin{"n1", false}, "bob@n2"); },
                      "bob@n2"},
-             leaving{"node halt of another",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::node_admin{"n2", false});
-                     },
-                     ""},
+             leaving{"node halt of another", [](policy_lab& lab) { lab.say(cluster::node_admin{"n2", false}); }, ""},
              leaving{"cluster halt", [](policy_lab& lab) { lab.say(cluster::cluster_admin{false}, "eve@n2"); },
                      "eve@n2"},
              leaving{"drain",
@@ -178,26 +142,13 @@ TEST_CASE("what makes a running package leave") {
                          lab.say(cluster::power_action{n1, true, "ups"});
                      },
                      "on battery"},
-             leaving{"move to a node",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::package_move{"web", "n2"}, "al@n1");
-                     },
+             leaving{"move to a node", [](policy_lab& lab) { lab.say(cluster::package_move{"web", "n2"}, "al@n1"); },
                      "move to n2"},
-             leaving{"move away",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::package_move{"web", ""}, "al@n1");
-                     },
-                     "al@n1"},
+             leaving{"move away", [](policy_lab& lab) { lab.say(cluster::package_move{"web", ""}, "al@n1"); }, "al@n1"},
              leaving{"move to a node that was lost since",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::package_move{"web", "n2"}), lab.lose(n2);
-                     },
-                     ""},
+                     [](policy_lab& lab) { lab.say(cluster::package_move{"web", "n2"}), lab.lose(n2); }, ""},
              leaving{"move away with nowhere left",
-                     [](policy_lab& lab) {
-                         lab.say(cluster::package_move{"web", ""}), lab.lose(n2);
-                     },
-                     ""},
+                     [](policy_lab& lab) { lab.say(cluster::package_move{"web", ""}), lab.lose(n2); }, ""},
              leaving{"its node lost", [](policy_lab& lab) { lab.lose(n1); }, ""},
          }) {
         DYNAMIC_SECTION(item.name) {

@@ -235,7 +235,7 @@ node::happened entry(std::uint64_t index, const std::string& package, const std:
 
 TEST_CASE("the socket is the daemon's own") {
     admin_lab lab;
-    struct stat found {};
+    struct stat found{};
     REQUIRE(::stat((lab.dir.path + "/admin.sock").c_str(), &found) == 0);
     CHECK((found.st_mode & 0777) == 0600);
     // A socket that a crashed daemon left is no obstacle; a directory that is not there is.

@@ -103,7 +103,7 @@ TEST_CASE("a fresh store: first life, a name of its own, nothing in it, nobody e
     CHECK(item->identity().log.log.empty());
     CHECK(item->identity().local.empty());
     CHECK(open(other)->identity().store != item->identity().store);
-    struct stat found {};
+    struct stat found{};
     REQUIRE(::stat((dir.path + "/mainstay.db").c_str(), &found) == 0);
     CHECK((found.st_mode & 0777) == 0600);
 }

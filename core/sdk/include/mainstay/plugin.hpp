@@ -13,8 +13,8 @@
 // exception from a call gives the outcome `unknown` (for a heartbeat: a failed call).
 #pragma once
 
-#if __cplusplus < 202002L
-#error "mainstay/plugin.hpp needs C++20: compile with -std=c++20"
+#if __cplusplus < 202302L
+#error "mainstay/plugin.hpp needs C++23: compile with -std=c++23"
 #endif
 
 #include <mainstay/plugin.h>
@@ -115,14 +115,10 @@ struct stonith_thunks {
 };
 
 template <class Class>
-concept can_prepare = requires(Class& object) {
-    object.prepare();
-};
+concept can_prepare = requires(Class& object) { object.prepare(); };
 
 template <class Class>
-concept has_prepare = requires {
-    &Class::prepare;
-};
+concept has_prepare = requires { &Class::prepare; };
 
 template <class Class>
 struct resource_thunks {
@@ -231,7 +227,7 @@ struct heartbeat_thunks {
         });
     }
     static std::uint32_t sender(void* instance) {
-        if constexpr (requires(Class & object) { object.sender(); }) {
+        if constexpr (requires(Class& object) { object.sender(); }) {
             return guarded<std::uint32_t>(MAINSTAY_PEER_ALL, [&] { return self<Class>(instance).sender(); });
         } else {
             return MAINSTAY_PEER_ALL;
