@@ -11,7 +11,7 @@ namespace mainstay {
 template <class Tag, class Rep>
 struct tagged {
     Rep value{};
-    auto operator<=>(const tagged&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 misreads it
+    auto operator<=>(const tagged&) const = default;
     explicit operator bool() const { return value != Rep{}; }
 };
 

@@ -22,7 +22,7 @@ void close_all_but(const std::set<int>& keep) {
     std::unique_ptr<DIR, int (*)(DIR*)> list(::opendir("/proc/self/fd"), ::closedir);
     if (!list) return;
     while (const auto* entry = ::readdir(list.get())) {
-        int fd = ::atoi(entry->d_name);
+        int fd = static_cast<int>(::strtol(entry->d_name, nullptr, 10));
         bool own = fd == ::dirfd(list.get());
         if (entry->d_name[0] != '.' && fd > 2 && !own && keep.count(fd) == 0) open.push_back(fd);
     }

@@ -107,7 +107,7 @@ public:
         auto size = ::recv(made->fd_.get(), answer, sizeof answer - 1, 0);
         constexpr std::string_view word = "timeout ";
         bool told = size > 0 && std::string_view(answer).starts_with(word);
-        made->timeout_ = duration{told ? std::atoll(answer + word.size()) : 0};
+        made->timeout_ = duration{told ? std::strtoll(answer + word.size(), nullptr, 10) : 0};
         if (made->timeout_.count() <= 0) {
             (void)made->disarm();  // a slow program would else begin to count later, and nobody would feed it
             return fail(path + ": does not say how long it waits");

@@ -197,8 +197,8 @@ result<invocation> read_options(const std::vector<std::string>& arguments, const
     } catch (const po::error& problem) {
         return fail(problem.what());
     }
-    for (auto [name, text, ms] : {std::tuple{"--wait ", raw.wait, &out.wait_ms},
-                                  std::tuple{"--call-timeout ", raw.call_timeout, &out.call_timeout_ms}}) {
+    for (const auto& [name, text, ms] : {std::tuple{"--wait ", raw.wait, &out.wait_ms},
+                                         std::tuple{"--call-timeout ", raw.call_timeout, &out.call_timeout_ms}}) {
         if (text.empty()) continue;
         auto time = parse_duration(text, bare_number::seconds);
         if (!time) return fail(name + text + " is no time; expected one such as 30s or 2m");

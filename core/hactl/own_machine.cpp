@@ -87,6 +87,7 @@ bool runs_well(std::vector<const char*> argv) {
 }
 
 std::string ask_own_bmc() {
+    // NOLINTNEXTLINE(bugprone-command-processor): the line is constant
     const std::unique_ptr<FILE, int (*)(FILE*)> out(::popen("timeout 10 ipmitool lan print 2>/dev/null", "re"),
                                                     ::pclose);
     std::string text(8192, '\0');

@@ -90,7 +90,7 @@ bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved,
             together.push_back(name);
     };
     for (std::size_t i = 0; i < together.size(); ++i) {
-        const auto name = together[i];
+        const auto name = together[i];  // NOLINT(performance-unnecessary-copy-initialization): the list grows below
         if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node) ||
             may_find_mount_point_busy(state, name, node) || !cluster::why_halt_fails(state, name).empty() ||
             !awaited_resource(state, name, node).empty() || !start_in_doubt(state, name).empty() ||

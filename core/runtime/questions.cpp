@@ -106,7 +106,8 @@ struct program_surveys::body {
     void ask(node::survey::question question) {
         if (question.node != own_name)
             return feed(node::ask_programs{question.node, question.id, std::move(question.paths)});
-        look(question.node, question.id, question.paths, [this](auto id, auto seen) { answered(own_name, id, seen); });
+        look(question.node, question.id, question.paths,
+             [this](auto id, const auto& seen) { answered(own_name, id, seen); });
     }
 
     // A question that is repeated while its look is under way starts no second look.

@@ -247,7 +247,7 @@ private:
     void probe_links(machine& where, std::uint64_t life, log_index since);
     [[nodiscard]] node::links_seen links_as_seen(const machine& where) const;
     template <class Other>
-    void act(machine&, Other) {}
+    void act(machine&, const Other&) {}
     void stonith(machine& where, const node::call_plugin& item);
     [[nodiscard]] const std::string& powered_by_outlet_of(const std::string& name) const {
         auto found = cords_.find(name);

@@ -37,7 +37,7 @@ std::string places_in(const std::string& mountinfo, const std::string& device) {
             if (item.source.starts_with("/dev/") && item.type != "fuse" && !item.type.starts_with("fuse.") &&
                 same_device(item.source, device))
                 names += (names.empty() ? "" : " ") + item.directory;
-    } catch (const std::exception&) {
+    } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch)
         // That process has ended.
     }
     return names;

@@ -64,7 +64,7 @@ std::jthread hurry_when_late(std::string unit) {
             !nobody.wait_for(lock, stop, std::chrono::milliseconds(100), [&stop] { return stop.stop_requested(); })) {
             try {
                 if (is_out_of_time()) kill_family(unit);
-            } catch (const std::exception&) {
+            } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch)
                 // The next round tries again, and the reset comes in any case.
             }
         }

@@ -119,6 +119,7 @@ finding by_log_tests(mutation what) {
     auto program = (std::filesystem::read_symlink("/proc/self/exe").parent_path() / "mainstay-mutated-tests").string();
     auto command =
         "MAINSTAY_MUTATION=" + std::string(to_string(what)) + " " + program + " --abort -r compact 2>/dev/null";
+    // NOLINTNEXTLINE(bugprone-command-processor): the line is our own
     auto* pipe = ::popen(command.c_str(), "r");
     if (pipe == nullptr) return {};
     std::string text;

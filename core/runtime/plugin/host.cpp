@@ -88,7 +88,7 @@ public:
         while (true) {
             auto message = reader_.next();
             if (!message) return std::nullopt;
-            if (*message) return std::move(**message);
+            if (*message) return std::move(*message);
             auto size = ::recv(socket_, buffer.data(), buffer.size(), 0);
             if (size < 0 && errno == EINTR) continue;
             if (size <= 0) return std::nullopt;

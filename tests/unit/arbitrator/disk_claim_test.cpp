@@ -19,7 +19,7 @@ constexpr std::uint32_t slots = 3;  // nodes 1 and 2
 
 bytes device(cluster_id cluster = lab) { return format_image({cluster, store, slots}); }
 
-consensus::tie_request claim_of(std::uint64_t version, std::vector<std::uint32_t> half) {
+consensus::tie_request claim_of(std::uint64_t version, const std::vector<std::uint32_t>& half) {
     consensus::tie_request out{lab, store, version, {version, node_id{1}}, {}};
     for (auto node : half) out.half.push_back(node_id{node});
     return out;
@@ -184,7 +184,7 @@ TEST_CASE("a bad block anywhere decides nothing and is named") {
         auto disk = good;
         disk[block * block_bytes + 12] = static_cast<char>(disk[block * block_bytes + 12] ^ 1);
         auto before = disk;
-        for (auto claim : {grant_of(1, 1, {1}), grant_of(2, 2, {2}), told_by(2, 5)}) {
+        for (const auto& claim : {grant_of(1, 1, {1}), grant_of(2, 2, {2}), told_by(2, 5)}) {
             auto answer = run(disk, claim);
             CHECK(answer.what == outcome::unknown);
             CHECK(answer.reason.find(block == 0 ? "the head" : "slot " + std::to_string(block - 1)) == 0);

@@ -33,8 +33,8 @@ secret::key key_of(unsigned char first) {
 
 constexpr cluster_id served{77};
 
-question asks(question::kind what, std::uint64_t version, std::vector<std::uint32_t> half = {}, store_id asker = {},
-              cluster_id cluster = served) {
+question asks(question::kind what, std::uint64_t version, const std::vector<std::uint32_t>& half = {},
+              store_id asker = {}, cluster_id cluster = served) {
     question out{what, {1, version}, {node_id{1}, {cluster, asker, version, {version, node_id{1}}, {}}}};
     for (auto node : half) out.call.request.half.push_back(node_id{node});
     return out;

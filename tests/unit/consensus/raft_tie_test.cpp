@@ -185,7 +185,7 @@ TEST_CASE("a proof that came during a term does not count in it") {
 TEST_CASE("certify-down: what is not certified must vote; more than half only when abandoned") {
     active_set set{set_of(1, {1, 2, 3, 4}), {}, log_index{1}};
     auto none = [](node_id) { return boot_id{}; };
-    auto weight_of = [&](std::vector<std::uint32_t> voted, std::vector<node_id> certified, bool abandon) {
+    auto weight_of = [&](const std::vector<std::uint32_t>& voted, std::vector<node_id> certified, bool abandon) {
         ballots votes;
         for (auto id : voted) votes[node_id{id}] = {voter_of(id).store, false};
         tie_means means;

@@ -37,7 +37,7 @@ struct detached_service {
     }
     // It has printed the word then.
     pid_t say(const std::string& word) {
-        std::ofstream(words.path()) << word << std::endl;
+        std::ofstream(words.path()) << word << '\n';
         return static_cast<pid_t>(std::stol(heard.read_line()));
     }
     line_pipe words;  // both ends are ours: it never ends by itself
@@ -286,7 +286,7 @@ TEST_CASE("a service that holds the lock of its output does not keep a guard fro
     };
     // The guard is paused until the service has written and has taken the lock, so its read has to wait.
     ::kill(g.pid(), SIGSTOP);
-    std::ofstream(go.path()) << "now" << std::endl;
+    std::ofstream(go.path()) << "now" << '\n';
     for (auto end = std::chrono::steady_clock::now() + limit; !is_in_call(SYS_splice);) {
         REQUIRE(std::chrono::steady_clock::now() < end);
         std::this_thread::yield();

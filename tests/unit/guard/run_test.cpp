@@ -487,7 +487,7 @@ TEST_CASE("the answer of a check counts although a process with its mark survive
           {.label = "check:web", .package = "web", .ends_whole = true});
     auto held = static_cast<pid_t>(std::stol(pids.read_line()));
     REQUIRE(::ptrace(PTRACE_SEIZE, held, nullptr, PTRACE_O_TRACEEXIT) == 0);
-    std::ofstream(go.path()) << "go" << std::endl;
+    std::ofstream(go.path()) << "go" << '\n';
     const auto end = g.expect<exited>();
     CHECK(end.exit_code == 0);
     CHECK_FALSE(end.timed_out);

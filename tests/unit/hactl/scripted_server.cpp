@@ -30,7 +30,7 @@ std::vector<std::string> scripted_server::requests() {
     return requests_;
 }
 
-void scripted_server::play(std::vector<exchange> script) {
+void scripted_server::play(const std::vector<exchange>& script) {
     std::string unread;
     for (const auto& step : script) {
         std::string id = "null";

@@ -28,7 +28,7 @@ public:
     [[nodiscard]] std::vector<std::string> requests();
 
 private:
-    void play(std::vector<exchange> script);
+    void play(const std::vector<exchange>& script);
 
     int client_ = -1;
     int server_ = -1;

@@ -175,6 +175,7 @@ TEST_CASE("cm: an option that is not honoured is refused in words, before anybod
              {"cmquerycl", "-w full", "-w full is not supported"}}) {
         auto end = without_daemon(name, line);
         CHECK(end.code == 1);
+        // NOLINTNEXTLINE(performance-inefficient-string-concatenation)
         CHECK_THAT(end.err, StartsWith(name + ": " + said) && Contains("\nusage: " + name));
     }
     auto alone = without_daemon("cmviewcl", "");

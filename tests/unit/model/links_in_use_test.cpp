@@ -13,6 +13,7 @@ cluster_config cluster_of(const std::vector<std::pair<std::string, std::string>>
                           const std::string& extra = "") {
     named_text file{"cluster.conf", "cluster_name c\n" + extra};
     for (const auto& [name, address] : nodes)
+        // NOLINTNEXTLINE(performance-inefficient-string-concatenation)
         file.text += "node_name " + name + "\nnetwork_interface eth0\nheartbeat_ip " + address + "/24\n";
     auto outcome = parse_configuration(std::span(&file, 1));
     REQUIRE(outcome.ok());

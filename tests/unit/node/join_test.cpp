@@ -21,7 +21,7 @@ struct founded {
         pass(3'000);
         REQUIRE(first.log().leads());
     }
-    void tell(input item) {
+    void tell(const input& item) {
         first.step(item, {at(now), wall_time{now * 1'000}});
         collect();
     }
@@ -40,7 +40,7 @@ struct founded {
             tell(tick{});
         }
     }
-    void hears(envelope item) {
+    void hears(const envelope& item) {
         auto data = encode(item);
         if (std::holds_alternative<beat>(item.body) || std::holds_alternative<form_hello>(item.body))
             append_send_time(data, at(now));

@@ -38,6 +38,7 @@ public:
         test::write_file(dir_ / "text", text);
         shell("vgcfgrestore -f " + (dir_ / "text") + " " + name_ + " 2>&1");
     }
+    // NOLINTNEXTLINE(bugprone-command-processor): the line is our own
     ~group() { std::system(with("vgchange -a n " + name_ + " >/dev/null 2>&1; losetup -d " + device_).c_str()); }
     group(const group&) = delete;
     group& operator=(const group&) = delete;

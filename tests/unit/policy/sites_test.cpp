@@ -13,6 +13,7 @@ std::string sited(const std::string& policy, const std::string& more = "") {
     std::string text = "cluster_name lab\nsite_name east\nsite_name west\n";
     for (int i = 1; i <= 3; ++i) {
         auto number = std::to_string(i);
+        // NOLINTNEXTLINE(performance-inefficient-string-concatenation)
         text += "node_name n" + number + "\n  network_interface eth0\n    heartbeat_ip 10.77.0." + number +
                 "/24\n  site " + (i == 2 ? "west" : "east") + "\n";
     }

@@ -47,7 +47,9 @@ struct standby_for_port {
     int questions = 0;
     bool has_read = false;
     port_watch watch{
-        loop, "n2", {[this](const auto& asked, auto done) { answer(asked, done); }, [this] { has_read = true; }}};
+        loop,
+        "n2",
+        {[this](const auto& asked, const auto& done) { answer(asked, done); }, [this] { has_read = true; }}};
 };
 
 }  // namespace

@@ -107,7 +107,7 @@ int main(int argc, char** argv) {
     const auto who = who_am_i();
     const shared_file shared(argc > 2 ? argv[2] : nullptr, who);
     shared.write("start");
-    const int port = listen_at(std::atoi(argv[1]));
+    const int port = listen_at(static_cast<int>(std::strtol(argv[1], nullptr, 10)));
     const int pace = ::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
     const itimerspec period{{0, pace_ns}, {0, pace_ns}};
     if (port < 0 || stopped < 0 || pace < 0 || ::timerfd_settime(pace, 0, &period, nullptr) != 0)
