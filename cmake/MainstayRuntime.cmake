@@ -28,7 +28,8 @@ function(mainstay_bring_runtime program component)
   set_target_properties(${program} PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
   if(component STREQUAL node)
     add_dependencies(${program} mainstay_cxx_runtime)
-    set_target_properties(${program} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/mainstay)
+    # $ORIGIN needs /proc, which a chroot may lack.
+    set_target_properties(${program} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/mainstay;/usr/lib/mainstay")
   else()
     target_link_options(${program} PRIVATE -static-libstdc++)  # it is installed alone, and loads no plugin
   endif()

@@ -87,6 +87,11 @@ class Package(MachinesCase):
         self.assertEqual("", lines.strip())
         self.until("node1", "hactl status", "1/1 node")
 
+    def test_hactl_starts_without_proc(self):
+        self.boot(1)
+        self.on("node1", INSTALL)
+        self.assertIn("0.1", self.on("node1", "unshare --mount sh -c 'mount -t tmpfs none /proc && hactl --version'"))
+
     def test_the_arbitrator_runs_without_root(self):
         self.boot(1)
         self.on("node1", "apt install ./mainstay_*.deb ./mainstay-arbitrator_*.deb\n"
