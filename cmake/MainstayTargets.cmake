@@ -10,7 +10,7 @@ function(mainstay_library name)
   target_compile_options(mainstay_${name} PRIVATE -ffunction-sections -fdata-sections)
 endfunction()
 
-# mainstay_small(TARGET): optimised for size. It is for code that mostly waits, so that a node stays below 10 MB.
+# mainstay_small(TARGET): optimised for size. It is for code that mostly waits, so that our files stay below 10 MB.
 function(mainstay_small target)
   if(NOT MAINSTAY_SANITIZE)
     target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)

@@ -15,7 +15,7 @@ if(MAINSTAY_SANITIZE)
 endif()
 
 # These throw and catch nothing, and an exception from below ends the program. Two programs would carry the code to
-# clean up after one, and a node has to stay below 10 MB.
+# clean up after one, and our files on a node have to stay below 10 MB.
 if(NOT MAINSTAY_SANITIZE)
   foreach(part model consensus cluster policy node)
     target_compile_options(mainstay_${part} PRIVATE -fno-exceptions)

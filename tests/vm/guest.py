@@ -79,7 +79,9 @@ def with_libraries(*paths):
         for line in output("ldd", path).split("\n"):
             for word in line.split():
                 if word.startswith("/"):
-                    files[word] = os.path.realpath(word)
+                    # A guest has no cache of libraries. So those of the compiler go where the loader looks by itself.
+                    is_usual = word.startswith(("/lib", "/usr/lib/"))
+                    files[word if is_usual else f"/lib/{os.path.basename(word)}"] = os.path.realpath(word)
     return files
 
 

@@ -14,7 +14,7 @@
 #pragma once
 
 #if __cplusplus < 202302L
-#error "mainstay/plugin.hpp needs C++23: compile with -std=c++23"
+#error "mainstay/plugin.hpp needs C++23: compile with GCC 16 or later, and -std=c++23"
 #endif
 
 #include <mainstay/plugin.h>
