@@ -110,8 +110,9 @@ class Template(unittest.TestCase):
                       "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror")
         self.run_well("cmake", "--build", f"{top}/build")
         said = self.run_well("ctest", "--test-dir", f"{top}/build", "--verbose")
-        for line in ("ok     off: off", "ok     status after the stop: not_running", "0 tests failed out of 2"):
+        for line in ("ok     off: off", "ok     status after the stop: not_running"):
             self.assertIn(line, said)
+        self.assertRegex(said, r"100% tests passed.* out of 2\n")
         self.run_well("cmake", "--install", f"{top}/build", "--prefix", f"{top}/local")
         self.assertEqual(sorted(os.listdir(f"{top}/local/lib/mainstay/plugins")), ["stonith-relay.so", "symlink.so"])
         flags = self.run_well("pkg-config", "--cflags", "mainstay",
