@@ -2,6 +2,9 @@
 import guest
 
 INIT = """#!/bin/busybox sh
+# The guard trusts no device below a folder that anybody may write, and the kernel makes this root so.
+/bin/busybox chmod 755 /
+/bin/busybox mount -t proc none /proc
 /bin/busybox mount -t devtmpfs none /dev
 /bin/busybox insmod /watchdog.ko
 /bin/busybox insmod /device.ko
