@@ -138,12 +138,8 @@ def quick_checks():
 UNIT_TESTS = "unit tests and transcripts", lambda: programs.suite(BUILD)
 
 
-def suites(level):
-    yield UNIT_TESTS
-    yield "simulator", lambda: simulator(BUILD, *SEEDS[level], {"quick": 60, "normal": 500}[level])
-    yield "checks", quick_checks
-    if level == "normal":
-        yield "end to end, smoke", lambda: counted(["tests/endtoend/run.py", "--smoke"], 400)
+def usual_simulator():
+    return simulator(BUILD, *SEEDS["normal"], spare_time.LIMIT_S)
 
 
 # Of the full tests, beside those with real daemons. The simulator is last, because it keeps all cores busy to its end.
@@ -177,11 +173,24 @@ def succeeds(command, limit_s):
     return (Tally(passed=1), "") if code == 0 else (Tally(failed=1), tally.tail(out))
 
 
-def run_all(level):
-    if level == "full":
-        return run_full()
+def run_quick():
     built = report("build")
-    return [built] + ([] if built[0].failed else [report(*suite) for suite in suites(level)])
+    if built[0].failed:
+        return [built]
+    return [built, report(*UNIT_TESTS), report("simulator", lambda: simulator(BUILD, *SEEDS["quick"], 60)),
+            report("checks", quick_checks)]
+
+
+def run_normal():
+    """The unit tests and the smoke tests mostly wait, so the simulator runs beside them."""
+    built = report("build")
+    if built[0].failed:
+        return [built]
+    with spare_time.workers() as workers:
+        simulated = workers.apply_async(report, ("simulator", usual_simulator))
+        done = [report(*UNIT_TESTS), report("checks", quick_checks),
+                report("end to end, smoke", lambda: counted(["tests/endtoend/run.py", "--smoke"], 400))]
+        return [built, *done, simulated.get()]
 
 
 def run_full():
@@ -210,7 +219,8 @@ def main(arguments):
     if arguments not in ([], ["--quick"], ["--full"]):
         print("usage: ./dev test [--quick | --full]", file=sys.stderr)
         return 2
-    results, lines, failures = zip(*run_all(arguments[0][2:] if arguments else "normal"))
+    run = {"--quick": run_quick, "--full": run_full}[arguments[0]] if arguments else run_normal
+    results, lines, failures = zip(*run())
     total = sum(results, Tally())
     # Once more, where nobody has to look for it.
     print("\n".join([*filter(None, failures), "==> all", *lines, str(total)]))
