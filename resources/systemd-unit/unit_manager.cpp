@@ -217,6 +217,10 @@ bool unit_manager::let_cluster_stop(const std::string& unit) {
     if (is_of_cluster(unit)) return true;
     // The order would have a cycle, and systemd might break it by leaving out the stop of the cluster.
     if (comes_after_cluster(unit)) return false;
+    // Debian's postgresql.service is only a name for its instances. If `systemctl isolate` stopped it, they would stop.
+    for (const auto& whole : related(unit, {"PartOf"}))
+        if (whole.ends_with(".service") && does_nothing(whole))
+            add_drop_in(whole, "50-mainstay-whole.conf", "[Unit]\nIgnoreOnIsolate=yes\n");
     add_drop_in(unit, order_drop_in, stays_until_halt);
     return true;
 }

@@ -40,6 +40,7 @@ class SystemdUnit(MachinesCase):
         typo = "(cat web.conf; echo service_name s; echo service_cmd /opt/nope) >t.conf; hactl package change t.conf"
         self.assertIn("error: service_cmd: /opt/nope is missing on node1", self.refused("node1", typo))
         self.the_end_of_a_unit_is_an_event()
+        self.isolate_leaves_the_database_alone()
         # postgres could do this. Each reload of systemd would then wait 90 s for a generator.
         self.on("node2", "mkdir /etc/postgresql/15/x; cd $_; touch postgresql.conf; mkfifo start.conf")
         # The machine shuts down: no deadlock, and the database is closed in good order.
@@ -68,6 +69,13 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "systemctl enable nginx")
         self.assertIn("systemctl disable nginx.service", " ".join(self.on("node1", "hactl cluster check").split()))
         self.on("node2", "systemctl disable nginx")
+
+    def isolate_leaves_the_database_alone(self):
+        # Debian's usual command leaves postgresql.service active, and its stop would stop the instance too.
+        self.on("node1", "systemctl restart postgresql")
+        self.until("node1", QUERY, "42")
+        self.on("node1", "systemctl isolate multi-user.target; systemctl is-active postgresql")
+        self.assertEqual(self.on("node1", QUERY), "42\n")
 
     def the_end_of_a_unit_is_an_event(self):
         self.on("node1", "systemctl restart nginx")
