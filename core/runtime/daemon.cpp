@@ -498,6 +498,10 @@ private:
         around.unlocked = [this] { return units_.unlocked(); };
         around.key_in_use = [this] { return key_change_->key_in_use(); };
         around.ask = [this](const auto& where, auto done) { ask_over_networks(where, std::move(done)); };
+        around.start_plugin_host = [this](auto done) {
+            catalog_->try_out({}, [done = std::move(done)](const auto& trials) { done(trials.has_value()); });
+            flush_guard();
+        };
         machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
     }
 

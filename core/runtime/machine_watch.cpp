@@ -93,8 +93,12 @@ using texts_by_package = std::map<std::string, std::string>;
 
 // Each package has one finding. That of a plugin comes first, because it also tells that a halt may fail.
 texts_by_package lacks_of_packages(const configuration& config, const options& places,
-                                   const std::set<std::string>& begun, texts_by_package programs) {
+                                   const std::set<std::string>& begun, const std::string& host_trouble,
+                                   texts_by_package programs) {
     auto found = missing_plugins(config, places.node, places.plugin_dir);
+    // A package without plugins counts too: it could not come here after a failure, because this node can't fence.
+    for (const auto& package : config.packages)
+        if (!host_trouble.empty() && package.may_run_on(places.node)) found[package.name] = host_trouble;
     found.merge(programs);
     found.merge(mounts_bound_to_fail(config, places.node, begun));
     found.merge(addresses_bound_to_fail(config, places.node, host_addresses()));
@@ -193,8 +197,8 @@ bool machine_watch::look_for_move(const std::vector<std::string>& questions, pro
     for (const auto& text : questions) packages.push_back(text.substr(std::min(text.size(), node::move_prefix.size())));
     auto found = std::make_shared<texts_by_package>();
     auto read = [found, config = around_.core().state().config, places = places_, begun = packages_begun(),
-                 only = std::set(packages.begin(), packages.end())] {
-        *found = lacks_of_packages(config, places, begun, missing_programs(config, places.node, {}, only));
+                 only = std::set(packages.begin(), packages.end()), host = host_trouble_] {
+        *found = lacks_of_packages(config, places, begun, host, missing_programs(config, places.node, {}, only));
     };
     return move_reader_.run(std::move(read), [this, found, packages, done = std::move(done)] {
         constexpr std::size_t answer_max = 600;  // the answers have to fit into one message
@@ -326,6 +330,7 @@ void machine_watch::look_for_lost_addresses(const std::vector<host_address>& her
 void machine_watch::look_for_missing_programs() {
     constexpr std::uint64_t programs_every = 12;
     bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
+    if (due || !host_trouble_.empty()) try_plugin_host();
     if (!due && missing_.empty() && at_boot_.empty()) return;
     // A look at a large target takes seconds. Looks that pile up would keep systemd busy all the time.
     if (reads_programs_) return void(programs_changed_ = due);
@@ -334,8 +339,9 @@ void machine_watch::look_for_missing_programs() {
     auto at_boot = std::make_shared<std::vector<std::string>>();
     halted_during_look_.clear();
     reads_programs_ = program_reader_.run(
-        [config, missing, at_boot, places = places_, begun = packages_begun()] {
-            *missing = lacks_of_packages(*config, places, begun, missing_programs(*config, places.node, *missing));
+        [config, missing, at_boot, places = places_, begun = packages_begun(), host = host_trouble_] {
+            *missing =
+                lacks_of_packages(*config, places, begun, host, missing_programs(*config, places.node, *missing));
             *at_boot = disks_in_fstab(*config, places.node);
             for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));
         },
@@ -350,6 +356,24 @@ void machine_watch::look_for_missing_programs() {
             tell({told_.parts});
             if (programs_changed_) look_for_missing_programs();
         });
+}
+
+// Each fence and each start needs a new process, and those that run say nothing about that. One may have been killed
+// by chance, so only the second failure counts.
+void machine_watch::try_plugin_host(bool is_second_try) {
+    if (std::exchange(tries_host_, true)) return;
+    around_.start_plugin_host([this, is_second_try](bool has_answered) {
+        tries_host_ = false;
+        if (!has_answered && !is_second_try && host_trouble_.empty()) return try_plugin_host(true);
+        if (has_answered == host_trouble_.empty()) return;
+        host_trouble_ = has_answered
+                            ? ""
+                            : fmt::format(
+                                  "the plugin host {} does not start on {}, so that node can neither fence nor "
+                                  "start a plugin. Run it there by hand to see why, or install Mainstay again",
+                                  places_.plugin_host, places_.node);
+        look_at_programs_now();
+    });
 }
 
 void machine_watch::tell(node::strays_seen now) {

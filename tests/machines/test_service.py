@@ -218,6 +218,19 @@ class Service(MachinesCase):
         self.on("node1", "chown nobody /usr/lib/mainstay/plugins/stonith-ipmi.so")
         self.until("node1", "hactl status --check", "could not use fencing device")
 
+    def test_a_standby_that_can_start_no_plugin_is_no_protection(self):
+        self.form_as_the_readme_says()
+        host = "/usr/sbin/mainstay-plugin-host"
+        for damage in (f"mv {host} /root", f"mv {host} /root; cp /bin/false {host}"):
+            self.on("node2", damage)
+            self.on("node1", "hactl cluster check", check=False)
+            self.until("node1", "hactl status --check", "does not start on node2")
+            self.assertIn("not of node node1", " ".join(self.on("node1", "hactl status", check=False).split()))
+            self.assertIn("does not start on node2", " ".join(self.refused("node1", "hactl package move web").split()))
+            self.on("node2", f"mv /root/mainstay-plugin-host {host}")
+            self.until("node1", "hactl status --check", "MAINSTAY OK")
+        self.assertNotIn("halted", self.on("node1", "hactl history"))
+
     def test_new_links_together_with_a_much_shorter_timeout(self):
         self.form_as_the_readme_says()
         for lines in ("member_timeout 300s", "member_timeout 1s\\nheartbeat_port 406"):
