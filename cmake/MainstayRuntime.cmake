@@ -30,6 +30,8 @@ function(mainstay_bring_runtime program component)
     add_dependencies(${program} mainstay_cxx_runtime)
     # $ORIGIN needs /proc, which a chroot may lack.
     set_target_properties(${program} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/mainstay;/usr/lib/mainstay")
+    # RPATH and not RUNPATH: a control script may put the system's folders into LD_LIBRARY_PATH, and then call hactl.
+    target_link_options(${program} PRIVATE -Wl,--disable-new-dtags)
   else()
     target_link_options(${program} PRIVATE -static-libstdc++)  # it is installed alone, and loads no plugin
   endif()

@@ -33,7 +33,9 @@ std::string from_environment(const char* name, const char* otherwise) {
 // A pipe gets whole lines, which grep needs, unless COLUMNS is set.
 std::size_t terminal_columns() {
     constexpr std::size_t usual = 80;
-    if (auto told = std::strtoul(from_environment("COLUMNS", "0").c_str(), nullptr, 10); told > 0) return told;
+    constexpr std::size_t widest = 10'000;
+    const auto told = std::strtoul(from_environment("COLUMNS", "0").c_str(), nullptr, 10);
+    if (told > 0 && told <= widest) return told;
     winsize size{};
     if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) return 0;
     return size.ws_col > 0 ? size.ws_col : usual;
@@ -51,10 +53,7 @@ std::string ask_at_terminal(const std::string& question, bool hidden) {
     return typed.erase(0, typed.find_first_not_of(' '));
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-    mainstay::secret::leave_no_core();  // some commands hold a key, a token or a password
+int run_as_called(int argc, char** argv) {
     const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
     // `hactl history | head` ends quietly.
     ::signal(SIGPIPE, SIG_DFL);
@@ -89,4 +88,17 @@ int main(int argc, char** argv) {
         return 0;
     }
     return static_cast<int>(mainstay::hactl::run(arguments, around));
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    mainstay::secret::leave_no_core();  // some commands hold a key, a token or a password
+    const int code = run_as_called(argc, argv);
+    // The output of a package's script goes to its log. A full disk there must not fail a start or a halt.
+    if (std::ferror(stdout) == 0 || !from_environment("MAINSTAY_PROCESS", "").empty()) return code;
+    write_to(stderr,
+             "hactl: the output is incomplete, because it could not be written. Is its file system full? "
+             "That does not undo a change that this command has made\n");
+    return code == 0 ? static_cast<int>(mainstay::hactl::exit_code::refused) : code;
 }

@@ -79,6 +79,7 @@ result<std::int64_t> moment_past(const std::string& text, std::time_t now) {
     auto begin = found->moment;
     if (found->is_time_of_day && begin > now) begin = days_later(found->parts, -1);
     if (begin > now) return fail(text + " is still to come");
+    if (begin < 0) return fail(text + " is before 1970, and no history goes back so far");
     return begin;
 }
 

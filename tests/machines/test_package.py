@@ -87,9 +87,13 @@ class Package(MachinesCase):
         self.assertEqual("", lines.strip())
         self.until("node1", "hactl status", "1/1 node")
 
-    def test_hactl_starts_without_proc(self):
+    def test_hactl_in_unusual_surroundings(self):
         self.boot(1)
-        self.on("node1", INSTALL)
+        self.on("node1", f"{INSTALL}; hactl cluster init one")
+        self.until("node1", "LD_LIBRARY_PATH=$(echo /usr/lib/*-linux-gnu) hactl status", "1/1 node")
+        self.on("node1", "COLUMNS=-5 hactl history")
+        for command in ("hactl cluster get", "cmviewcl"):
+            self.assertIn("the output is incomplete", self.refused("node1", f"{command} >/dev/full"))
         self.assertIn("0.1", self.on("node1", "unshare --mount sh -c 'mount -t tmpfs none /proc && hactl --version'"))
 
     def test_the_arbitrator_runs_without_root(self):

@@ -38,7 +38,7 @@ TEST_CASE("--at means a moment that was") {
     CHECK(*moment_past("18:30", now) == now + 12'600 - 86'400);  // yesterday
     CHECK(*moment_past("2025-11-23 15:00", now) == now - 86'400);
     CHECK(*moment_past("2h", now) == now - 7'200);
-    for (const char* wrong : {"soon", "2025-11-24 15:01", "", "7"}) {
+    for (const char* wrong : {"soon", "2025-11-24 15:01", "1969-01-01 00:00", "", "7"}) {
         CAPTURE(wrong);
         REQUIRE_FALSE(moment_past(wrong, now).has_value());
         CHECK(moment_past(wrong, now).error().message.starts_with(wrong));
