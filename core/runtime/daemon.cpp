@@ -502,6 +502,10 @@ private:
             catalog_->try_out({}, [done = std::move(done)](const auto& trials) { done(trials.has_value()); });
             flush_guard();
         };
+        around.renew_probes = [this] {
+            hosts_->renew_probes();
+            flush_guard();
+        };
         machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
     }
 

@@ -74,6 +74,13 @@ std::string against_fencing_plugins(const cluster_config& cluster, const options
     return {};
 }
 
+std::vector<std::int64_t> changes_of_fencing_plugins(const cluster_config& cluster, const options& places) {
+    std::vector<std::int64_t> times;
+    for (const auto& device : cluster.stonith)
+        times.push_back(change_time_of(plugin::real_file(places.plugin_dir + '/' + device.plugin + ".so")));
+    return times;
+}
+
 std::string against_plugins_or_store(const cluster_config& cluster, const options& places) {
     auto trouble = against_link_plugins(cluster, places);
     return trouble.empty() ? against_store_owner(places.state_dir) : trouble;
@@ -138,9 +145,17 @@ void machine_watch::look() {
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
                   newest_change(cluster, places),
                   against_plugins_or_store(cluster, places),
-                  against_fencing_plugins(cluster, places)};
+                  against_fencing_plugins(cluster, places),
+                  changes_of_fencing_plugins(cluster, places)};
     };
-    (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
+    (void)service_reader_.run(std::move(read), [this, found] { take(std::move(*found)); });
+}
+
+// The process that probes a device keeps the plugin that it has loaded. It must see what the next fence would see.
+void machine_watch::take(service_files now) {
+    const bool is_same = now.fencing_changed == files_.fencing_changed && now.fencing_trouble == files_.fencing_trouble;
+    files_ = std::move(now);
+    if (!is_same) around_.renew_probes();
 }
 
 // A node that was off when a package was added has no lock for its unit, and may have started it at boot. So a node
@@ -372,6 +387,7 @@ void machine_watch::try_plugin_host(bool is_second_try) {
                                   "the plugin host {} does not start on {}, so that node can neither fence nor "
                                   "start a plugin. Run it there by hand to see why, or install Mainstay again",
                                   places_.plugin_host, places_.node);
+        around_.renew_probes();
         look_at_programs_now();
     });
 }

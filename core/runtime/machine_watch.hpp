@@ -33,6 +33,7 @@ public:
         std::function<std::string()> key_in_use;  // its name
         port_watch::asker ask;
         std::function<void(std::function<void(bool has_answered)>)> start_plugin_host;
+        std::function<void()> renew_probes;
     };
     machine_watch(boost::asio::io_context& loop, options places, edge around);
 
@@ -67,8 +68,10 @@ private:
         std::int64_t rights_changed = 0;
         std::string plugin_or_store_trouble;
         std::string fencing_trouble;
+        std::vector<std::int64_t> fencing_changed;  // for the plugin of each device
     };
 
+    void take(service_files now);
     [[nodiscard]] std::set<std::string> packages_begun() const;
     [[nodiscard]] bool is_starting(const std::string& package) const;
     void read_mounts_then_look_for_strays(std::vector<host_address> here);

@@ -231,6 +231,14 @@ void plugin_hosts::call_apart(node::call_plugin item) {
     if (auto found = hosts_.find(item.instance); found != hosts_.end()) found->second->outdated = true;
 }
 
+void plugin_hosts::renew_probes() {
+    for (const auto& [name, config] : instances_)
+        if (auto found = hosts_.find(probe_of(name)); found != hosts_.end()) {
+            found->second->outdated = true;
+            go_on(probe_of(name));
+        }
+}
+
 void plugin_hosts::break_off(const std::string& instance) {
     auto found = hosts_.find(instance);
     if (found == hosts_.end()) return;

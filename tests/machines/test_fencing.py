@@ -30,6 +30,19 @@ class Fencing(MachinesCase):
             self.until("node2", "hactl cluster check >/dev/null 2>&1; hactl status --check", reason)
             self.until("node1", "hactl status --check", reason)
 
+    def test_the_plugin_of_the_standby_is_damaged_while_its_probes_run(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "EDITOR=\"sed -i 's/.*user admin/&\\nstonith_probe_interval 2s/'\" hactl edit --yes")
+        plugins = "/usr/lib/mainstay/plugins"
+        # The second one looks like a good library until it is loaded.
+        for other in ("true", f"cp {plugins}/lvm.so {plugins}/stonith-ipmi.so"):
+            self.until("node1", "hactl status", "any one of 2 nodes")
+            self.on("node2", f"mv {plugins}/stonith-ipmi.so /root; {other}")
+            self.until("node1", "hactl status | tr -s ' \\n' ' '", "not of node node1")
+            self.until("node1", "hactl status --check", "stonith-ipmi")
+            self.on("node2", f"mv /root/stonith-ipmi.so {plugins}")
+        self.until("node1", "hactl status --check", "MAINSTAY OK")
+
     def test_the_network_is_back_before_the_standby_has_its_turn(self):
         self.form_as_the_readme_says()
         self.until("node1", "hactl status", "any one of 2 nodes")
