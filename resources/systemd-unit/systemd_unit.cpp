@@ -122,6 +122,7 @@ public:
         if (!systemd.let_cluster_stop(unit_))
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
+        systemd.keep_empty_wholes(unit_);
         protect_from_clients(systemd, unit_);
         systemd.forget_failures(unit_);
         for (const auto& each : family_of(systemd, unit_)) {
@@ -133,6 +134,7 @@ public:
         }
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
+            systemd.keep_empty_wholes(part);
             protect_from_clients(systemd, part);
             systemd.forget_failures(part);
         }
@@ -149,7 +151,10 @@ public:
         still_ended_.clear();
         triggered_.clear();
         start_triggers(systemd);
-        auto end = systemd.start(unit_, limit("start_timeout"));
+        starting_ = {};
+        // These looks may connect anew, and the connection that waits for the job must not.
+        auto beside = reach_systemd();
+        auto end = systemd.start(unit_, limit("start_timeout"), [&] { return starting_.look(beside, own_units()); });
         if (end == "done" && !wait_for_programs(systemd, unit_)) end = "its program ends at once";
         // The job is done also when a condition of the unit is not met, or a part has failed.
         const auto now = systemd.look_at(unit_);
@@ -223,6 +228,7 @@ public:
         const auto parts = look_at_parts(systemd, unit_, now);
         const auto family = look_at_family(systemd, unit_, now, parts);
         follow_stop_commands(systemd, family);
+        if (auto dead = dead_in_restart(systemd, now); !dead.empty()) return {sdk::outcome::not_running, dead};
         if (restarts_[unit_].keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto ended = ended_parts(systemd, parts);
         const bool are_others = are_other_parts(ended);
@@ -459,6 +465,13 @@ private:
         }
     }
 
+    // For a restart by hand. A part that fails beside a living unit is only a warning, so only the unit itself counts.
+    std::string dead_in_restart(unit_manager& systemd, const mainstay::systemd_unit::unit_state& now) {
+        if (now.active == "activating") return starting_.look(systemd, {unit_});
+        starting_ = {};
+        return {};
+    }
+
     // Three failed looks in a row fail the resource. They must not add up if each one is about another part.
     // True if the parts of the former looks are all back.
     bool are_other_parts(const seen_parts& ended) {
@@ -518,11 +531,14 @@ private:
 
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.
     void restore_drop_ins(unit_manager& systemd, const std::string& unit) {
-        if (!runs_here() || unit_manager::is_of_cluster(unit) || !not_restored_.insert(unit).second) return;
+        if (!runs_here() || !not_restored_.insert(unit).second) return;
         try {
-            if (!systemd.let_cluster_stop(unit)) return;
-            mark_unit(systemd, unit);
-            protect_from_clients(systemd, unit);
+            if (!unit_manager::is_of_cluster(unit)) {
+                if (!systemd.let_cluster_stop(unit)) return;
+                mark_unit(systemd, unit);
+                protect_from_clients(systemd, unit);
+            }
+            systemd.keep_empty_wholes(unit);
             systemd.load_drop_ins();
             not_restored_.erase(unit);
         } catch (const std::runtime_error& wrong) {
@@ -556,6 +572,7 @@ private:
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
     std::set<std::string> triggered_;    // the services of the sockets, timers and paths that the halt has stopped
+    mainstay::systemd_unit::start_watch starting_;
     std::optional<mainstay::systemd_unit::unit_watch> watch_;
 };
 

@@ -73,6 +73,25 @@ void forget_former_server(unit_manager& systemd, const std::string& unit) {
     if (had_server.is_set(unit) && systemd.look_at(unit).active != "active") had_server.clear(unit);
 }
 
+// The server may still be on its way to a session of its own. So two looks have to find the same.
+std::string start_watch::look(unit_manager& systemd, const std::vector<std::string>& units) {
+    const auto time = std::chrono::steady_clock::now();
+    if (time < next_look_) return found_;
+    next_look_ = time + std::chrono::seconds(5);
+    auto waits_in_vain = [&systemd](const std::string& unit) {
+        const auto now = systemd.look_at(unit);
+        if (now.type != "forking" || now.active != "activating" || !now.detail.starts_with("start")) return false;
+        if (systemd.running_command(unit) != 0) return false;
+        // Children of the dead server may still be there.
+        return !has_processes(systemd, unit) ||
+               std::ranges::any_of(systemd.commands(unit, "ExecStart"), &unit_command::has_ignored_failure);
+    };
+    const auto found = std::ranges::find_if(units, waits_in_vain);
+    const auto former = std::exchange(suspect_, found == units.end() ? "" : *found);
+    found_ = suspect_.empty() || suspect_ != former ? "" : "the server of " + suspect_ + " has ended during its start";
+    return found_;
+}
+
 bool restart_count::keeps_failing(const unit_state& now) {
     auto before = std::exchange(at_last_look, now.restarts);
     bool again = before && now.restarts > *before;

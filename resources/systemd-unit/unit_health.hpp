@@ -1,6 +1,7 @@
 // Does the unit of a resource, or one of its parts, still have its server?
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
@@ -29,6 +30,19 @@ struct restart_count {
     unsigned when_well = 0;
     unsigned rises = 0;  // how many looks since then have found a new restart
     bool keeps_failing(const unit_state& now);
+};
+
+// systemd waits for the pid file of a forking service even if its server has died, and Debian's PostgreSQL has
+// no time limit for that.
+class start_watch {
+public:
+    // Call it again and again during a start. Returns why that start will never end, or empty.
+    [[nodiscard]] std::string look(unit_manager& systemd, const std::vector<std::string>& units);
+
+private:
+    std::string suspect_;
+    std::string found_;
+    std::chrono::steady_clock::time_point next_look_;
 };
 
 using seen_parts = std::vector<std::pair<std::string, unit_state>>;

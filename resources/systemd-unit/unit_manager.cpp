@@ -136,7 +136,7 @@ int unit_manager::removed(sd_bus_message* told, void* wanted, sd_bus_error* /*er
 }
 
 std::string unit_manager::run(const char* method, const std::string& unit, const char* mode,
-                              std::chrono::milliseconds limit) {
+                              std::chrono::milliseconds limit, const reason& give_up) {
     job item;
     sd_bus_slot* raw_slot = nullptr;
     check(sd_bus_match_signal(bus_.get(), &raw_slot, service, root, manager, "JobRemoved", removed, &item),
@@ -162,6 +162,7 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
         if (now >= end) return {};
         if (now >= look_at_cluster) {
             if (waits_for_cluster(unit) && item.result.empty()) return "Mainstay is being stopped";
+            if (auto why = give_up ? give_up() : ""; !why.empty() && item.result.empty()) return why;
             look_at_cluster = now + cluster_look_period;
             continue;
         }
@@ -201,9 +202,9 @@ std::string unit_manager::against_starting(const std::string& unit) {
     return over_upgrades([&] { return units::against_starting(unit, settings_of); });
 }
 
-std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {
+std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit, const reason& give_up) {
     load_drop_ins();
-    return over_upgrades([&] { return run("StartUnit", unit, "replace", limit); });
+    return over_upgrades([&] { return run("StartUnit", unit, "replace", limit, give_up); });
 }
 
 std::string unit_manager::start_alone(const std::string& unit, std::chrono::milliseconds limit) {
@@ -217,12 +218,15 @@ bool unit_manager::let_cluster_stop(const std::string& unit) {
     if (is_of_cluster(unit)) return true;
     // The order would have a cycle, and systemd might break it by leaving out the stop of the cluster.
     if (comes_after_cluster(unit)) return false;
-    // Debian's postgresql.service is only a name for its instances. If `systemctl isolate` stopped it, they would stop.
-    for (const auto& whole : related(unit, {"PartOf"}))
-        if (whole.ends_with(".service") && does_nothing(whole))
-            add_drop_in(whole, "50-mainstay-whole.conf", "[Unit]\nIgnoreOnIsolate=yes\n");
     add_drop_in(unit, order_drop_in, stays_until_halt);
     return true;
+}
+
+void unit_manager::keep_empty_wholes(const std::string& unit) {
+    constexpr const char* name = "50-mainstay-whole.conf";
+    for (const auto& whole : related(unit, {"PartOf"}))
+        if (whole.ends_with(".service") && !has_drop_in(whole, name) && does_nothing(whole))
+            add_drop_in(whole, name, "[Unit]\nIgnoreOnIsolate=yes\n");
 }
 
 void unit_manager::keep_until_halt(const std::string& unit) {
@@ -432,7 +436,7 @@ std::vector<unit_command> unit_manager::commands(const std::string& unit, const 
             check(sd_bus_message_read(raw, "i", &status), unit);
             check(sd_bus_message_exit_container(raw), unit);
             out.push_back({std::filesystem::path(program).filename(), std::move(words), status != 0 && is_ignored == 0,
-                           begun != 0});
+                           status != 0 && is_ignored != 0, begun != 0});
         }
         return out;
     });

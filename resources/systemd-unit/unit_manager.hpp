@@ -33,7 +33,8 @@ struct unit_command {
     std::string program;  // without its directory
     units::word_list words;
     bool has_failed = false;  // at its last run, and the unit does not ignore that. A reload makes systemd forget it
-    bool has_run = false;     // since the start of the unit, and since the last reload
+    bool has_ignored_failure = false;
+    bool has_run = false;  // since the start of the unit, and since the last reload
 };
 
 // Errors are exceptions with a sentence; the plugin boundary turns them into an answer.
@@ -72,6 +73,8 @@ public:
     // lasts until the next boot. Returns false for a unit that is ordered after Mainstay, because systemd stops it
     // first.
     bool let_cluster_stop(const std::string& unit);
+    // Debian's postgresql.service is only a name for its instances. If `systemctl isolate` stopped it, they would stop.
+    void keep_empty_wholes(const std::string& unit);
     // The same order for the service of a socket. That may be down while its package runs, so it is not `of_cluster`.
     void keep_until_halt(const std::string& unit);
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
@@ -83,7 +86,10 @@ public:
     // Returns why the start would let a user become root, or empty.
     [[nodiscard]] std::string against_starting(const std::string& unit);
     // These wait for systemd's job, and return "done" or its other result. Empty if it takes longer than `limit`.
-    [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
+    // A start asks `give_up` every second, and returns its answer if that is not empty.
+    using reason = std::function<std::string()>;
+    [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit,
+                                    const reason& give_up = {});
     [[nodiscard]] std::string start_alone(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);
     // True when the unit is down and systemd is not about to start it again. False when `cancel` becomes readable.
@@ -108,7 +114,8 @@ private:
         std::string path;
         std::string result;
     };
-    std::string run(const char* method, const std::string& unit, const char* mode, std::chrono::milliseconds limit);
+    std::string run(const char* method, const std::string& unit, const char* mode, std::chrono::milliseconds limit,
+                    const reason& give_up = {});
     [[nodiscard]] std::string property(const std::string& path, const char* interface, const char* name);
     static int removed(sd_bus_message* message, void* wanted, sd_bus_error* error);
 

@@ -71,6 +71,8 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "systemctl disable nginx")
 
     def isolate_leaves_the_database_alone(self):
+        self.on("node1", "systemctl revert postgresql")
+        self.until("node1", "systemctl show -p IgnoreOnIsolate postgresql", "yes")
         # Debian's usual command leaves postgresql.service active, and its stop would stop the instance too.
         self.on("node1", "systemctl restart postgresql")
         self.until("node1", QUERY, "42")
@@ -106,6 +108,33 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemctl mask nginx; hactl package move web node2")
         self.on("node2", "hactl cluster check")  # else it looks once a minute
         self.until("node2", "hactl status", "masked")
+
+    def test_postgresql_is_killed_while_it_starts(self):
+        self.kill_postgresql_while_it_starts("pkill -9 -ox postgres", "resource_restart 1\n")
+
+    def test_postgresql_is_killed_while_it_is_restarted_by_hand(self):
+        self.kill_postgresql_while_it_starts("systemctl restart --no-block postgresql@15-main")
+
+    def kill_postgresql_while_it_starts(self, restart, more=""):
+        self.form_with("postgresql@15-main", more)
+        # The next server waits for a file of its log. So the kill comes during its start, and a child outlives it.
+        self.machines.write("node1", "/etc/postgresql/15/main/conf.d/slow.conf", "restore_command = 'sleep 1008'\n")
+        self.on("node1", f"touch /var/lib/postgresql/15/main/recovery.signal; {restart}")
+        self.until("node1", "pgrep -ax sleep", "1008")
+        self.on("node1", "pkill -9 -ox postgres")
+        self.runs_on("node2", "db")
+        self.assertEqual(self.on("node2", QUERY), "42\n")
+        self.assertIn("has ended during its start", self.on("node2", "hactl history"))
+        self.refused("node1", "pgrep -u postgres")
+
+    def test_a_forking_unit_ends_before_it_has_written_its_pid_file(self):
+        self.form_as_the_readme_says()
+        for node, command in (("node1", "sleep 1 &"), ("node2", "sleep 1009 & pgrep -nx sleep >/run/young.pid")):
+            self.machines.write(node, "/etc/systemd/system/young.service", "[Service]\nType=forking\n"
+                                f"PIDFile=/run/young.pid\nTimeoutStartSec=0\nExecStart=/bin/sh -c '{command}'\n")
+        self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "young"))
+        said = self.on("node1", "timeout 50 hactl package add db.conf", check=False)
+        self.assertIn("has ended during its start", " ".join(said.split()))
 
     def test_a_crash_loop_fails_over(self):
         self.form_with("app1.2")
