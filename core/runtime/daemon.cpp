@@ -498,8 +498,10 @@ private:
         around.unlocked = [this] { return units_.unlocked(); };
         around.key_in_use = [this] { return key_change_->key_in_use(); };
         around.ask = [this](const auto& where, auto done) { ask_over_networks(where, std::move(done)); };
-        around.start_plugin_host = [this](auto done) {
-            catalog_->try_out({}, [done = std::move(done)](const auto& trials) { done(trials.has_value()); });
+        // A catalog of its own, so that no command shares the answer to an older question.
+        around.load_plugins = [this, own = std::make_shared<plugin_catalog>(*questions_, options_.plugin_host,
+                                                                            options_.plugin_dir)](auto done) {
+            own->list(std::move(done));
             flush_guard();
         };
         around.renew_probes = [this] {

@@ -96,16 +96,27 @@ std::int64_t newest_change(const cluster_config& cluster, const options& places)
     return newest;
 }
 
+load_troubles troubles_in(const result<plugin_list>& loaded, const options& places) {
+    if (!loaded)
+        return {
+            fmt::format("the plugin host {} does not start on {}, so that node can neither fence nor start a plugin. "
+                        "Run it there by hand to see why, or install Mainstay again",
+                        places.plugin_host, places.node),
+            {}};
+    constexpr std::size_t words_max = 300;
+    load_troubles found;
+    for (const auto& item : *loaded)
+        if (!item.info) found.of_files[item.file] = without_controls(item.info.error().message.substr(0, words_max));
+    return found;
+}
+
 using texts_by_package = std::map<std::string, std::string>;
 
 // Each package has one finding. That of a plugin comes first, because it also tells that a halt may fail.
 texts_by_package lacks_of_packages(const configuration& config, const options& places,
-                                   const std::set<std::string>& begun, const std::string& host_trouble,
+                                   const std::set<std::string>& begun, const load_troubles& tried,
                                    texts_by_package programs) {
-    auto found = missing_plugins(config, places.node, places.plugin_dir);
-    // A package without plugins counts too: it could not come here after a failure, because this node can't fence.
-    for (const auto& package : config.packages)
-        if (!host_trouble.empty() && package.may_run_on(places.node)) found[package.name] = host_trouble;
+    auto found = missing_plugins(config, places.node, places.plugin_dir, tried);
     found.merge(programs);
     found.merge(mounts_bound_to_fail(config, places.node, begun));
     found.merge(addresses_bound_to_fail(config, places.node, host_addresses()));
@@ -212,8 +223,8 @@ bool machine_watch::look_for_move(const std::vector<std::string>& questions, pro
     for (const auto& text : questions) packages.push_back(text.substr(std::min(text.size(), node::move_prefix.size())));
     auto found = std::make_shared<texts_by_package>();
     auto read = [found, config = around_.core().state().config, places = places_, begun = packages_begun(),
-                 only = std::set(packages.begin(), packages.end()), host = host_trouble_] {
-        *found = lacks_of_packages(config, places, begun, host, missing_programs(config, places.node, {}, only));
+                 only = std::set(packages.begin(), packages.end()), tried = load_troubles_] {
+        *found = lacks_of_packages(config, places, begun, tried, missing_programs(config, places.node, {}, only));
     };
     return move_reader_.run(std::move(read), [this, found, packages, done = std::move(done)] {
         constexpr std::size_t answer_max = 600;  // the answers have to fit into one message
@@ -345,7 +356,8 @@ void machine_watch::look_for_lost_addresses(const std::vector<host_address>& her
 void machine_watch::look_for_missing_programs() {
     constexpr std::uint64_t programs_every = 12;
     bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
-    if (due || !host_trouble_.empty()) try_plugin_host();
+    if (due || !load_troubles_.of_host.empty() || (!missing_.empty() && !load_troubles_.of_files.empty()))
+        try_plugins();
     if (!due && missing_.empty() && at_boot_.empty()) return;
     // A look at a large target takes seconds. Looks that pile up would keep systemd busy all the time.
     if (reads_programs_) return void(programs_changed_ = due);
@@ -354,9 +366,9 @@ void machine_watch::look_for_missing_programs() {
     auto at_boot = std::make_shared<std::vector<std::string>>();
     halted_during_look_.clear();
     reads_programs_ = program_reader_.run(
-        [config, missing, at_boot, places = places_, begun = packages_begun(), host = host_trouble_] {
+        [config, missing, at_boot, places = places_, begun = packages_begun(), tried = load_troubles_] {
             *missing =
-                lacks_of_packages(*config, places, begun, host, missing_programs(*config, places.node, *missing));
+                lacks_of_packages(*config, places, begun, tried, missing_programs(*config, places.node, *missing));
             *at_boot = disks_in_fstab(*config, places.node);
             for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));
         },
@@ -374,19 +386,15 @@ void machine_watch::look_for_missing_programs() {
 }
 
 // Each fence and each start needs a new process, and those that run say nothing about that. One may have been killed
-// by chance, so only the second failure counts.
-void machine_watch::try_plugin_host(bool is_second_try) {
-    if (std::exchange(tries_host_, true)) return;
-    around_.start_plugin_host([this, is_second_try](bool has_answered) {
-        tries_host_ = false;
-        if (!has_answered && !is_second_try && host_trouble_.empty()) return try_plugin_host(true);
-        if (has_answered == host_trouble_.empty()) return;
-        host_trouble_ = has_answered
-                            ? ""
-                            : fmt::format(
-                                  "the plugin host {} does not start on {}, so that node can neither fence nor "
-                                  "start a plugin. Run it there by hand to see why, or install Mainstay again",
-                                  places_.plugin_host, places_.node);
+// by chance, so news count only after a second try.
+void machine_watch::try_plugins(bool is_second_try) {
+    if (std::exchange(tries_plugins_, true)) return;
+    around_.load_plugins([this, is_second_try](const result<plugin_list>& loaded) {
+        tries_plugins_ = false;
+        auto now = troubles_in(loaded, places_);
+        if (now == load_troubles_) return;
+        if (!is_second_try) return try_plugins(true);
+        load_troubles_ = std::move(now);
         around_.renew_probes();
         look_at_programs_now();
     });

@@ -14,6 +14,7 @@
 #include "runtime/beside.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
+#include "runtime/plugin_catalog.hpp"
 #include "runtime/port_watch.hpp"
 #include "runtime/program_files.hpp"
 #include "runtime/stray_parts.hpp"
@@ -32,7 +33,7 @@ public:
         std::function<std::map<std::string, std::string>()> unlocked;
         std::function<std::string()> key_in_use;  // its name
         port_watch::asker ask;
-        std::function<void(std::function<void(bool has_answered)>)> start_plugin_host;
+        std::function<void(plugin_catalog::handler)> load_plugins;  // in a new process
         std::function<void()> renew_probes;
     };
     machine_watch(boost::asio::io_context& loop, options places, edge around);
@@ -53,7 +54,7 @@ public:
     [[nodiscard]] std::string key_trouble() const;
     [[nodiscard]] std::string plugin_or_store_trouble() const;
     [[nodiscard]] const std::string& fencing_trouble() const {
-        return host_trouble_.empty() ? files_.fencing_trouble : host_trouble_;
+        return load_troubles_.of_host.empty() ? files_.fencing_trouble : load_troubles_.of_host;
     }
     [[nodiscard]] const std::vector<std::string>& boot_troubles() const { return at_boot_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
@@ -80,7 +81,7 @@ private:
     void ask_about_servers(const std::set<std::string>& begun);
     void look_for_lost_addresses(const std::vector<host_address>& here) const;
     void look_for_missing_programs();
-    void try_plugin_host(bool is_second_try = false);
+    void try_plugins(bool is_second_try = false);
     void tell(node::strays_seen now);
 
     options places_;
@@ -99,8 +100,8 @@ private:
     std::set<std::string> halted_during_look_;
     bool reads_mounts_ = false;
     bool reads_processes_ = false;
-    bool tries_host_ = false;
-    std::string host_trouble_;  // why no new process for a plugin starts
+    bool tries_plugins_ = false;
+    load_troubles load_troubles_;
     bool programs_changed_ = false;
     bool programs_seen_ = false;
     std::map<std::string, std::string> strays_;   // as the last look found them

@@ -321,7 +321,7 @@ bool forget_own_mounts(std::map<std::string, std::string>& found, const std::set
 }
 
 std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
-                                                   const std::string& plugin_dir) {
+                                                   const std::string& plugin_dir, const load_troubles& tried) {
     std::map<std::string, std::string> found;
     const bool has_local = !plugin::local_directory_of(plugin_dir).empty();
     for (auto& item : plugins_of(config, plugin_dir)) {
@@ -335,7 +335,14 @@ std::map<std::string, std::string> missing_plugins(const configuration& config, 
                 "the plugin " + item.path + " is missing on " + node + (has_local ? ", also below /usr/local" : "");
         else if (auto why = plugin::file_problem(item.path); !why.empty())
             found[item.package] = fmt::format("the plugin {} on {} {}", item.path, node, why);
+        else if (auto bad = tried.of_files.find(item.path); bad != tried.of_files.end())
+            found[item.package] = fmt::format("the plugin {} on {} does not load ({})", item.path, node, bad->second);
+        else if (!tried.of_host.empty())
+            found[item.package] = fmt::format("the plugin {} can't be run: {}", item.path, tried.of_host);
     }
+    // A package without plugins could not come here after a failure, because this node can't fence.
+    for (const auto& package : config.packages)
+        if (!tried.of_host.empty() && package.may_run_on(node)) found.try_emplace(package.name, tried.of_host);
     return found;
 }
 

@@ -37,9 +37,17 @@ using mounted_devices = std::map<std::string, std::string>;
                                                                   const std::map<std::string, std::string>& former = {},
                                                                   const std::set<std::string>& only = {});
 
+// What went wrong when a new process was to load the plugins.
+struct load_troubles {
+    std::string of_host;
+    std::map<std::string, std::string> of_files;
+    bool operator==(const load_troubles&) const = default;
+};
+
 // The same for the plugins of the packages.
 [[nodiscard]] std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
-                                                                 const std::string& plugin_dir);
+                                                                 const std::string& plugin_dir,
+                                                                 const load_troubles& tried);
 
 // The same for an address that would find no interface among `here`. A monitored subnet has its own report.
 [[nodiscard]] std::map<std::string, std::string> addresses_bound_to_fail(const configuration& config,

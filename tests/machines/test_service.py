@@ -231,6 +231,21 @@ class Service(MachinesCase):
             self.until("node1", "hactl status --check", "MAINSTAY OK")
         self.assertNotIn("halted", self.on("node1", "hactl history"))
 
+    def test_a_plugin_that_only_looks_good_and_a_halt_without_a_plugin_host(self):
+        self.form_as_the_readme_says()
+        plugins = "/usr/lib/mainstay/plugins"
+        self.on("node2", f"mv {plugins}/relocatable-ip.so /root; cp {plugins}/lvm.so {plugins}/relocatable-ip.so")
+        self.on("node1", "hactl cluster check", check=False)
+        self.until("node1", "hactl status --check", "relocatable-ip.so on node2")
+        self.on("node2", f"mv /root/relocatable-ip.so {plugins}")
+        self.until("node1", "hactl status --check", "MAINSTAY OK")
+        self.on("node1", "mv /usr/sbin/mainstay-plugin-host /root")
+        self.on("node2", "hactl cluster check", check=False)
+        self.until("node2", "hactl status --check", "does not start on node1")
+        for command in ("package move web node2", "node halt node1"):
+            self.assertIn("does not start", " ".join(self.refused("node2", f"hactl {command}").split()))
+        self.assertNotIn("halt web", self.on("node2", "hactl history"))
+
     def test_new_links_together_with_a_much_shorter_timeout(self):
         self.form_as_the_readme_says()
         for lines in ("member_timeout 300s", "member_timeout 1s\\nheartbeat_port 406"):
