@@ -498,7 +498,7 @@ private:
         around.unlocked = [this] { return units_.unlocked(); };
         around.key_in_use = [this] { return key_change_->key_in_use(); };
         around.ask = [this](const auto& where, auto done) { ask_over_networks(where, std::move(done)); };
-        // A catalog of its own, so that no command shares the answer to an older question.
+        // Callers of one catalog share an answer. The watch has its own, so that a command gets no older answer.
         around.load_plugins = [this, own = std::make_shared<plugin_catalog>(*questions_, options_.plugin_host,
                                                                             options_.plugin_dir)](auto done) {
             own->list(std::move(done));

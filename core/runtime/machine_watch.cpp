@@ -385,8 +385,8 @@ void machine_watch::look_for_missing_programs() {
         });
 }
 
-// Each fence and each start needs a new process, and those that run say nothing about that. One may have been killed
-// by chance, so news count only after a second try.
+// A fence or a start needs a new plugin host, and the hosts that run do not show whether a new one works. Somebody may
+// have killed the new host, so a changed result counts only after a second try.
 void machine_watch::try_plugins(bool is_second_try) {
     if (std::exchange(tries_plugins_, true)) return;
     around_.load_plugins([this, is_second_try](const result<plugin_list>& loaded) {

@@ -36,7 +36,8 @@ public:
     // For a resource whose package does not run here. The call has a process of its own, which ends after the answer
     // or as soon as the package calls that resource. So a start never waits for it.
     void call_apart(node::call_plugin item);
-    // The next probe of each fencing device gets a new process. One that is under way is answered first.
+    // Ends the processes that probe the fencing devices, because they keep a plugin whose file may have changed. If a
+    // probe is under way, its process ends after the answer.
     void renew_probes();
     // Runs exactly these event sources, as long as the configuration has them.
     void run_event_sources(std::set<std::string> instances);

@@ -44,7 +44,7 @@ struct load_troubles {
     bool operator==(const load_troubles&) const = default;
 };
 
-// The same for the plugins of the packages.
+// Like missing_programs(), for the plugins of the packages.
 [[nodiscard]] std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
                                                                  const std::string& plugin_dir,
                                                                  const load_troubles& tried);

@@ -129,12 +129,15 @@ class SystemdUnit(MachinesCase):
 
     def test_a_forking_unit_ends_before_it_has_written_its_pid_file(self):
         self.form_as_the_readme_says()
-        for node, command in (("node1", "sleep 1 &"), ("node2", "sleep 1009 & pgrep -nx sleep >/run/young.pid")):
+        for node in self.machines.names:
             self.machines.write(node, "/etc/systemd/system/young.service", "[Service]\nType=forking\n"
-                                f"PIDFile=/run/young.pid\nTimeoutStartSec=0\nExecStart=/bin/sh -c '{command}'\n")
+                                "PIDFile=/run/young.pid\nTimeoutStartSec=0\n"
+                                "ExecStart=/usr/bin/setsid -f tail -f /dev/null\n")
         self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "young"))
-        said = self.on("node1", "timeout 50 hactl package add db.conf", check=False)
-        self.assertIn("has ended during its start", " ".join(said.split()))
+        self.on("node1", "systemd-run hactl package add /root/db.conf")
+        self.until("node1", "journalctl -u young", "Can't open PID file")
+        self.on("node1", "pkill -x tail")
+        self.until("node1", "hactl history", "has ended during its start")
 
     def test_a_crash_loop_fails_over(self):
         self.form_with("app1.2")
