@@ -42,6 +42,18 @@ inline constexpr duration longest_pause{600'000'000};
 // The package runs, but a step of a change is slow, or a service that was started since does not answer yet.
 [[nodiscard]] bool awaits_a_part(const state& current, const std::string& instance);
 
+// In the warning about a slow step, this follows the name of a resource.
+inline constexpr const char* is_being_restarted = ", which has failed and is being restarted";
+
+// The log says `running` for the package of such a part, but clients may not be served.
+struct starting_part {
+    part_kind kind;
+    std::string name;
+    std::string text;  // a sentence that begins with the kind and the name
+};
+// The resources and services of a running package that are being started on its node, by Mainstay or by systemd.
+[[nodiscard]] std::vector<starting_part> starting_parts(const state& current, const std::string& instance);
+
 // ", but service web has ended", if that happened in maintenance; or empty.
 [[nodiscard]] std::string lack_in_maintenance(const state& current, const std::string& instance);
 

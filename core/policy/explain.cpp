@@ -223,6 +223,8 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
         case package_phase::running:
             told = package + (lost || silent || past ? " ran on " : " runs on ") + owner +
                    cluster::lack_in_maintenance(state, package);
+            if (const auto parts = cluster::starting_parts(state, package); !parts.empty() && !lost && !silent)
+                told += ", but " + parts.front().text;
             for (const auto& subnet :
                  config == nullptr || lost || silent ? std::vector<std::string>() : awaited_subnets(state, *config))
                 told.append(", but subnet ").append(subnet).append(" is down there");

@@ -121,6 +121,8 @@ class SystemdUnit(MachinesCase):
         self.machines.write("node1", "/etc/postgresql/15/main/conf.d/slow.conf", "restore_command = 'sleep 1008'\n")
         self.on("node1", f"touch /var/lib/postgresql/15/main/recovery.signal; {restart}")
         self.until("node1", "pgrep -ax sleep", "1008")
+        self.until("node2", "hactl status | tr -s ' '", "db starting node1")
+        self.assertIn("db runs on node1, but resource postgres", self.on("node2", "hactl explain db"))
         self.on("node1", "pkill -9 -ox postgres")
         self.runs_on("node2", "db")
         self.assertEqual(self.on("node2", QUERY), "42\n")

@@ -4,6 +4,7 @@
 
 #include "base/address_words.hpp"
 #include "base/halt_words.hpp"
+#include "base/unit_name.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
 #include "model/relocatable_addresses.hpp"
@@ -22,6 +23,26 @@ std::string_view piece_of_warning(std::string_view warning, int number) {
         warning.remove_prefix(colon + 2);
     }
     return warning.substr(0, warning.find(": "));
+}
+
+// Says why the resource does not serve yet, or is empty.
+std::string start_of_resource(const state& current, const std::string& instance, const std::string& name) {
+    const auto step = slow_step_warning(current, instance);
+    if (piece_of_warning(step, 2).starts_with("it waits for " + name + is_being_restarted))
+        return "has failed and is being restarted";
+    const auto found = current.alarms.find(part_alarm(instance) + name);
+    if (found == current.alarms.end()) return {};
+    const auto& text = found->second.text;
+    const bool is_on_its_way = piece_of_warning(text, 1) == "resource in doubt" && text.ends_with(unit_on_its_way) &&
+                               !text.contains(before_output);
+    return is_on_its_way ? "was not up at its last check, and systemd is at work on it" : "";
+}
+
+bool is_service_starting(const state& current, const std::string& instance, const std::string& name) {
+    const auto& maintained = current.packages.at(instance).maintained;
+    return says_not_ready(service_warning(current, instance, name)) &&
+           !(maintained && maintained->services_down.contains(name)) &&
+           !std::ranges::contains(parts_warned_of(current, instance, "service_not_started"), "service " + name);
 }
 
 }  // namespace
@@ -132,6 +153,21 @@ std::optional<wall_time> unready_since(const state& current, const std::string& 
 bool awaits_a_part(const state& current, const std::string& instance) {
     return current.packages.at(instance).phase == package_phase::running &&
            (unready_since(current, instance) || !parts_warned_of(current, instance, "change_takes_long").empty());
+}
+
+std::vector<starting_part> starting_parts(const state& current, const std::string& instance) {
+    std::vector<starting_part> all;
+    if (current.alarms.empty() || current.packages.at(instance).phase != package_phase::running) return all;
+    const auto* config = current.find_package(instance);
+    if (config == nullptr) return all;
+    for (const auto& item : config->resources)
+        if (const auto text = start_of_resource(current, instance, item.name); !text.empty())
+            all.push_back({part_kind::resource, item.name, "resource " + item.name + ' ' + text});
+    for (const auto& item : config->services)
+        if (is_service_starting(current, instance, item.name))
+            all.push_back(
+                {part_kind::service, item.name, "service " + item.name + " has started and does not answer yet"});
+    return all;
 }
 
 // A unit that is still starting, or a server that hangs, is not simply "down". The warning has the plugin's own words.

@@ -450,9 +450,9 @@ void runner::tell_if_slow(time_point at) {
     const char* event = now_.is_ending()             ? "halt_takes_long"
                         : first->online && !is_early ? "change_takes_long"
                                                      : "start_takes_long";
+    if (is_down) what += cluster::is_being_restarted;
     if (!untried.empty())
         what += (untried == name_of(first->what) ? "" : "; then comes " + untried) + policy::which_is_new;
-    if (is_down) what += ", which has failed and is being restarted";
     if (!missing.empty()) what += "; " + missing + " does not run meanwhile";
     now_.tell(event, "it waits for " + what, "step");
 }

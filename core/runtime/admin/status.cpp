@@ -384,16 +384,15 @@ private:
     }
 
     // After a restart in place the log still says `running`, but clients are not served.
-    void mark_unready(const std::string& instance, json& package) const {
-        if (package["state"] != "running") return;
-        for (auto& service : package["services"]) {
-            auto name = service["name"].get<std::string>();
-            if (service["state"] == "failed" ||
-                !cluster::says_not_ready(cluster::service_warning(state_, instance, name)))
-                continue;
-            package["state"] = service["state"] = "starting";
-            package["reason"] = "service " + name + " has started and does not answer yet";
-        }
+    void mark_starting_parts(const std::string& instance, json& package) const {
+        const auto parts = cluster::starting_parts(state_, instance);
+        if (parts.empty() || package["state"] != "running") return;
+        package["state"] = "starting";
+        package["reason"] = parts.front().text;
+        package["awaits_part"] = true;
+        for (const auto& part : parts)
+            for (auto& shown : package[part.kind == part_kind::service ? "services" : "resources"])
+                if (shown["name"] == part.name) shown["state"] = "starting";
     }
 
     json package(const std::string& instance, const package_config& config, const policy::plan& plan,
@@ -490,7 +489,6 @@ private:
                  {"restart_max",
                   service.restart_max && !service.by_script() ? json(*service.restart_max) : json(nullptr)}});
         }
-        mark_unready(instance, out);
         out["resources"] = json::array();
         for (const auto& resource : config.resources) {
             auto count = item.restarts.find(cluster::restarts_of_resource + resource.name);
@@ -499,6 +497,7 @@ private:
                                         {"state", begins(part_kind::resource) ? step_state : "halted"},
                                         {"restarts", count == item.restarts.end() ? 0 : count->second}});
         }
+        mark_starting_parts(instance, out);
         return out;
     }
 

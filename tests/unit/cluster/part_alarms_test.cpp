@@ -1,5 +1,8 @@
 // What a node says of parts of its packages, and what stays of it.
+#include "base/unit_name.hpp"
 #include "cluster/log/fold.hpp"
+#include "cluster/service_warnings.hpp"
+#include "model/secrets.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;
@@ -39,6 +42,33 @@ TEST_CASE("a part in doubt is an alarm until it is seen again or the package end
     lab.say(cluster::package_halt_asked{"web"});
     lab.report("web", cluster::report::halted);
     CHECK(lab.alarms().empty());
+}
+
+TEST_CASE("a resource counts as starting while Mainstay or systemd restarts it") {
+    cluster_lab lab(configuration_text() +
+                    "package_name db\nresource_name pg\nresource_plugin systemd-unit\nresource_param unit pg\n");
+    lab.run("db", n1);
+    auto starts_after = [&lab](const char* event, const char* part, const std::string& said) {
+        REQUIRE(lab.say(
+                       cluster::cluster_event{
+                           n1, "", event, "warning", {{"package", "db"}, {"said", said}, {"part", part}}},
+                       "n1")
+                    .accepted);
+        const auto parts = cluster::starting_parts(lab.state, "db");
+        return parts.size() == 1 && parts.front().name == "pg";
+    };
+    SECTION("Mainstay") {
+        CHECK_FALSE(starts_after("change_takes_long", "step", "it waits for pg"));
+        for (const char* event : {"start_takes_long", "change_takes_long"})
+            CHECK(starts_after(event, "step", std::string("it waits for pg") + cluster::is_being_restarted));
+    }
+    SECTION("systemd") {
+        CHECK_FALSE(starts_after("resource_in_doubt", "pg", "pg: pg.service is frozen"));
+        CHECK(starts_after("resource_in_doubt", "pg", std::string("pg: pg.service is activating") + unit_on_its_way));
+        // A user may choose the output of a program.
+        CHECK_FALSE(
+            starts_after("resource_in_doubt", "pg", std::string("pg: exit 4") + before_output + unit_on_its_way));
+    }
 }
 
 TEST_CASE("the warnings about a package end when it dies with its node") {
