@@ -88,7 +88,7 @@ exit_code watch(context& c) {
     if (!connected) return report(c, connected.error());
     auto began = connected->call("watch", filter(c), {});
     if (!began) return report(c, began.error());
-    while (true) {
+    while (!c.to.is_out_lost()) {
         auto event = connected->next_event();
         if (!event && event.error().code == exit_code::denied) return report(c, event.error());
         if (!event) return report(c, {exit_code::unreachable, "mainstayd ended the stream of events", {}});
@@ -98,6 +98,7 @@ exit_code watch(context& c) {
             c.to.out(render_entry(*event, c.to));
         }
     }
+    return exit_code::refused;
 }
 
 // PACKAGE [NODE], where the node may also be an option.

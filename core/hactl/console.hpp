@@ -14,6 +14,7 @@ enum class tone { plain, good, bad, warn, dim };
 struct console {
     std::function<void(std::string_view)> out;
     std::function<void(std::string_view)> err;
+    std::function<bool()> is_out_lost = [] { return false; };  // something for `out` could not be written
     bool color = false;
     bool json = false;        // --json
     std::size_t columns = 0;  // width of the terminal; 0 = don't break lines

@@ -60,6 +60,7 @@ int run_as_called(int argc, char** argv) {
     mainstay::hactl::surroundings around;
     around.to.out = [](std::string_view text) { write_to(stdout, text); };
     around.to.err = [](std::string_view text) { write_to(stderr, text); };
+    around.to.is_out_lost = [] { return std::ferror(stdout) != 0; };
     around.to.color = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
     around.to.columns = terminal_columns();
     if (::isatty(STDIN_FILENO) != 0) around.ask = ask_at_terminal;

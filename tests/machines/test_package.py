@@ -95,6 +95,8 @@ class Package(MachinesCase):
         for command in ("hactl cluster get", "cmviewcl"):
             self.assertIn("the output is incomplete", self.refused("node1", f"{command} >/dev/full"))
         self.on("node1", "MAINSTAY_PROCESS=1.1/web/1 hactl status >/dev/full")  # as in the script of a package
+        self.on("node1", "systemd-run -u watch -p StandardOutput=file:/dev/full -p StandardError=journal hactl watch")
+        self.until("node1", "hactl cluster halt --yes; hactl cluster run; journalctl -u watch", "output is incomplete")
         self.assertIn("0.1", self.on("node1", "unshare --mount sh -c 'mount -t tmpfs none /proc && hactl --version'"))
 
     def test_the_arbitrator_runs_without_root(self):
