@@ -102,7 +102,12 @@ public:
     [[nodiscard]] const node::node& core() const override { return *node_; }
     [[nodiscard]] std::vector<link_status> links() const override { return links_->status(); }
     [[nodiscard]] const std::string& plugin_dir() const override { return options_.plugin_dir; }
-    void list_plugins(plugin_catalog::handler done) override { catalog_->list(std::move(done)); }
+    void list_plugins(plugin_catalog::handler done) override {
+        catalog_->list([this, done = std::move(done)](const result<plugin_list>& found) {
+            if (!found) machine_->look_at_programs_now();  // so that the status says it too
+            done(found);
+        });
+    }
     void try_plugins(const std::vector<plugin::instance_config>& instances,
                      plugin_catalog::trials_handler done) override {
         catalog_->try_out(instances, std::move(done));
@@ -615,6 +620,8 @@ private:
     }
 
     void end_for_good() {
+        units_.restore_locks();
+        if (!units_.trouble().empty()) log_line("error", "a unit has no lock: " + units_.trouble());
         guard_->shut_down();
         stop(0);
     }

@@ -156,6 +156,15 @@ void unit_keeper::look(const node::node& core) {
     if (active_ && (boot_now() >= due_ || lacks || !lock_troubles_.empty())) write(core);
 }
 
+void unit_keeper::restore_locks() {
+    auto locks = locks_for(families_);
+    // A package may have been removed since the families were read.
+    std::erase_if(locks,
+                  [this](const auto& item) { return !units_.contains(item.second) || has_lock(places_, item.first); });
+    lock_troubles_.clear();
+    if (add_locks(places_, locks, lock_troubles_)) reload_systemd();
+}
+
 std::map<std::string, std::string> unit_keeper::unlocked() const {
     std::map<std::string, std::string> found;
     for (const auto& [name, why] : lock_troubles_)

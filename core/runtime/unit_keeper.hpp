@@ -26,6 +26,8 @@ public:
     void follow_packages(const node::node& core);
     // Call it every few seconds. It mends what somebody has removed, and finds parts that were installed since.
     void look(const node::node& core);
+    // Call it when the daemon ends for good. The next boot must not find a unit without its lock.
+    void restore_locks();
     // The servers of units are out of the guard's reach. This tells their plugin to kill them.
     void kill_servers(time_point until);
     // Why a lock or a permit could not be written; or empty.

@@ -117,7 +117,13 @@ std::map<std::string, std::string> locks_for(const unit_families& families) {
 
 bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
                  std::map<std::string, std::string>& troubles) {
-    bool changed = remove_other_locks(places, locks, troubles);
+    const bool removed = remove_other_locks(places, locks, troubles);
+    return add_locks(places, locks, troubles) || removed;
+}
+
+bool add_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
+               std::map<std::string, std::string>& troubles) {
+    bool changed = false;
     for (const auto& [unit, opener] : locks) {
         auto folder = places.units + '/' + unit + ".d";
         auto file = folder + '/' + lock_name;

@@ -36,6 +36,10 @@ using unit_families = std::map<std::string, std::set<std::string>>;
 [[nodiscard]] bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
                                std::map<std::string, std::string>& troubles);
 
+// Writes these locks, and leaves all others as they are.
+[[nodiscard]] bool add_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
+                             std::map<std::string, std::string>& troubles);
+
 // The units of multi-node packages.
 [[nodiscard]] std::set<std::string> units_never_locked(const configuration& config, const std::string& node);
 

@@ -76,7 +76,7 @@ class BadMoments(MachinesCase):
         self.until("node1", ORDER, "mainstay.service")
         self.on("node1", "systemctl isolate multi-user.target; systemctl is-active nginx")
         self.until("node2", "systemctl show -p DropInPaths nginx", "zz-mainstay-lock.conf")
-        said = self.on("node2", "systemctl stop mainstay; hactl node reset --yes")
+        said = self.on("node2", "systemctl revert nginx; systemctl stop mainstay; hactl node reset --yes")
         self.refused("node2", "systemctl daemon-reload; systemctl start nginx; systemctl is-active nginx")
         self.on("node2", said.split("without a cluster: ")[1])
         self.on("node2", "systemctl start nginx; systemctl is-active nginx")

@@ -240,7 +240,7 @@ class Service(MachinesCase):
         self.on("node2", f"mv /root/relocatable-ip.so {plugins}")
         self.until("node1", "hactl status --check", "MAINSTAY OK")
         self.on("node1", "mv /usr/sbin/mainstay-plugin-host /root")
-        self.on("node2", "hactl cluster check", check=False)
+        self.refused("node1", "hactl cluster check")
         self.until("node2", "hactl status --check", "does not start on node1")
         for command in ("package move web node2", "node halt node1"):
             self.assertIn("does not start", " ".join(self.refused("node2", f"hactl {command}").split()))
