@@ -46,15 +46,15 @@ TEST_CASE("a part in doubt is an alarm until it is seen again or the package end
 
 TEST_CASE("a resource counts as starting while Mainstay or systemd restarts it") {
     cluster_lab lab(configuration_text() +
-                    "package_name db\nresource_name pg\nresource_plugin systemd-unit\nresource_param unit pg\n");
-    lab.run("db", n1);
+                    "package_name sql\nresource_name pg\nresource_plugin systemd-unit\nresource_param unit pg\n");
+    lab.run("sql", n1);
     auto starts_after = [&lab](const char* event, const char* part, const std::string& said) {
         REQUIRE(lab.say(
                        cluster::cluster_event{
-                           n1, "", event, "warning", {{"package", "db"}, {"said", said}, {"part", part}}},
+                           n1, "", event, "warning", {{"package", "sql"}, {"said", said}, {"part", part}}},
                        "n1")
                     .accepted);
-        const auto parts = cluster::starting_parts(lab.state, "db");
+        const auto parts = cluster::starting_parts(lab.state, "sql");
         return parts.size() == 1 && parts.front().name == "pg";
     };
     SECTION("Mainstay") {
