@@ -28,9 +28,9 @@ inline constexpr const char* loose_unit = "Loose/";
 // The status of the plugin systemd-unit begins so if the unit is down and has an error in its files.
 inline constexpr const char* unit_not_loaded = "systemd can't load ";
 
-// The status of a unit ends with these words while systemd starts or stops it, or one of its parts.
+// The status of a unit has these words while systemd starts or stops it, or one of its parts. A doubt may follow.
 inline constexpr const char* unit_on_its_way = "; systemd is at work on it";
-// It ends with these at the first look after such a restart.
+// It has these at the first look after such a restart.
 inline constexpr const char* unit_was_restarted = " was restarted by systemd";
 
 // The plugin has this drop-in for a moment, while it runs the stop command of a failed unit. It sorts after the lock.

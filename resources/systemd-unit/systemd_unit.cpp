@@ -74,6 +74,12 @@ std::string started_again(const std::string& unit) {
     return unit + " has failed and starts again (journalctl -u " + unit + ')' + mainstay::unit_on_its_way;
 }
 
+sdk::answer with_doubt(sdk::answer answer, const std::string& doubt) {
+    if (answer.outcome == sdk::outcome::ok) answer.outcome = sdk::outcome::unknown;
+    answer.text += (answer.text.empty() ? "" : "; ") + doubt;
+    return answer;
+}
+
 class unit_resource {
 public:
     static constexpr sdk::about about{"systemd-unit", "1.0", "a service that systemd has a unit for"};
@@ -219,7 +225,15 @@ public:
         }
     }
 
+    // No other news may hide that the next halt fails, because a move is refused only while the status says so.
     sdk::answer status() {
+        auto answer = look();
+        if (against_halt_.empty() || answer.outcome == sdk::outcome::not_running || !runs_here()) return answer;
+        return with_doubt(std::move(answer), against_halt_);
+    }
+
+private:
+    sdk::answer look() {
         auto systemd = reach_systemd();
         auto now = systemd.look_at(unit_);
         if (now.active == "active" && mainstay::systemd_unit::is_half_undone(unit_))
@@ -228,7 +242,7 @@ public:
         const auto parts = look_at_parts(systemd, unit_, now);
         const auto family = look_at_family(systemd, unit_, now, parts);
         follow_stop_commands(systemd, family);
-        if (auto dead = dead_in_restart(systemd, now); !dead.empty()) return {sdk::outcome::not_running, dead};
+        if (auto dead = dead_in_restart(systemd, now, parts); !dead.empty()) return {sdk::outcome::not_running, dead};
         if (restarts_[unit_].keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto ended = ended_parts(systemd, parts);
         const bool are_others = are_other_parts(ended);
@@ -236,8 +250,7 @@ public:
             return {are_others ? sdk::outcome::unknown : sdk::outcome::failed, dead};
         if (has_lost_server(systemd, unit_, now))
             return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
-        if (now.active == "active" || now.active == "reloading")
-            return status_while_active(systemd, now, parts, family);
+        if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now, family);
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating") return on_its_way(unit_, now);
         if (!systemd.is_down_for_good(unit_)) return on_its_way(unit_, now);
@@ -248,7 +261,6 @@ public:
                 unit_ + " is " + now.active + (now.active == "failed" ? " (" + now.result + ")" : "")};
     }
 
-private:
     void stand_for(std::string unit) {
         mainstay::systemd_unit::note_unit_behind(name_, unit);
         unit_ = std::move(unit);
@@ -465,9 +477,14 @@ private:
         }
     }
 
-    // For a restart by hand. A part that fails beside a living unit is only a warning, so only the unit itself counts.
-    std::string dead_in_restart(unit_manager& systemd, const mainstay::systemd_unit::unit_state& now) {
-        if (now.active == "activating") return starting_.look(systemd, {unit_});
+    // For a restart by hand. `parts` is empty for a unit with its own process, whose failed part is only a warning.
+    std::string dead_in_restart(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
+                                const seen_parts& parts) {
+        std::vector<std::string> starting;
+        if (whole.active == "activating") starting.push_back(unit_);
+        for (const auto& [part, now] : parts)
+            if (now.active == "activating" && is_server(systemd, part, now)) starting.push_back(part);
+        if (!starting.empty()) return starting_.look(systemd, starting);
         starting_ = {};
         return {};
     }
@@ -505,28 +522,31 @@ private:
 
     // A restart of the unit or of a part is no failure. But clients and checks notice it, so the daemon has to know.
     sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
-                                    const seen_parts& parts, const seen_parts& family) {
+                                    const seen_parts& family) {
         remember_server(systemd, unit_, whole);
         for (const auto& [name, now] : family)
             if (name == unit_ || (now.active == "active" && is_server(systemd, name, now)))
                 restore_drop_ins(systemd, name);
+        const auto parts = family.size() > 1 ? parts_of(systemd, unit_) : std::vector<std::string>();
         auto newest = std::pair{whole.active_since, unit_};
-        auto doubt = doubt_about(systemd, unit_, family);
-        for (const auto& [part, now] : parts) {
-            if (!is_server(systemd, part, now)) continue;
+        auto doubt = doubt_about(systemd, unit_, family, parts);
+        for (const auto& [part, now] : family) {
+            if (!mainstay::units::has_word(parts, part) || !may_serve(part, now)) continue;
             // This is no failure, because some workers are made to exit after each piece of work.
             const bool loops = restarts_[part].keeps_failing(now);
-            if (loops) doubt = "systemd restarts its part " + part + " again and again";
+            if (loops && !waits_for_restart(now)) doubt = "systemd restarts its part " + part + " again and again";
+            // Such a worker must not excuse the failed checks of the unit's own server.
+            if (loops && !stands_for_parts(unit_, whole)) continue;
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
                 return on_its_way(part, now);
+            if (!is_server(systemd, part, now)) continue;
             remember_server(systemd, part, now);
             if (!loops) newest = std::max(newest, std::pair{now.active_since, part});
         }
         const auto before = std::exchange(newest_start_, std::max(newest_start_, newest.first));
         auto well = running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
-        if (!against_halt_.empty()) doubt = against_halt_;
-        // A doubt must hide neither a restart, nor that the unit runs on a standby.
-        return doubt.empty() || !well.text.empty() || !runs_here() ? well : sdk::answer{sdk::outcome::unknown, doubt};
+        // A doubt must not hide that the unit runs on a standby.
+        return doubt.empty() || !runs_here() ? well : with_doubt(std::move(well), doubt);
     }
 
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.

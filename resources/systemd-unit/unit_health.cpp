@@ -34,6 +34,17 @@ bool part_has_ended(unit_manager& systemd, const std::string& part, const unit_s
            (now.active == "failed" || (now.was_tried && is_server(systemd, part, now)));
 }
 
+// A socket brings its service back for the next client. A timer or a path does not, and nobody knows whether this was a
+// server or a job.
+bool has_ended_beside_its_trigger(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    if (now.active != "inactive" || !now.was_tried || !may_serve(unit, now)) return false;
+    auto is_socket = [](const auto& name) { return name.ends_with(".socket"); };
+    const auto triggers = systemd.related(unit, {"TriggeredBy"});
+    return !triggers.empty() && std::ranges::none_of(triggers, is_socket) &&
+           !std::ranges::all_of(systemd.related(unit, {"WantedBy", "RequiredBy", "UpheldBy"}), is_trigger) &&
+           systemd.is_down_for_good(unit);
+}
+
 bool is_active_without_process(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     return now.detail == "exited" && now.load == "loaded" && now.type != "oneshot" && now.type != "forking" &&
            !has_processes(systemd, unit) && !systemd.does_nothing(unit);
@@ -47,10 +58,12 @@ bool is_before_its_program(unit_manager& systemd, const std::string& unit) {
 
 }  // namespace
 
+bool may_serve(const std::string& unit, const unit_state& now) {
+    return !now.type.empty() && (now.type != "oneshot" || had_server.is_set(unit));
+}
+
 bool is_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    if (now.type.empty()) return false;
-    const bool is_job = now.type == "oneshot" && !had_server.is_set(unit);
-    return !is_job && systemd.related(unit, {"TriggeredBy"}).empty();
+    return may_serve(unit, now) && systemd.related(unit, {"TriggeredBy"}).empty();
 }
 
 bool stands_for_parts(const std::string& unit, const unit_state& now) {
@@ -147,8 +160,8 @@ bool wait_for_programs(unit_manager& systemd, const std::string& unit) {
     return true;
 }
 
-std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family) {
-    const auto parts = family.size() > 1 ? parts_of(systemd, unit) : units::word_list();
+std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family,
+                        const units::word_list& parts) {
     for (const auto& [name, now] : family) {
         if (now.is_frozen) return name + " is frozen: systemctl thaw lets it go on";
         const bool is_part = units::has_word(parts, name);
@@ -158,6 +171,8 @@ std::string doubt_about(unit_manager& systemd, const std::string& unit, const se
         if (is_part && is_failed_job_of_timer(systemd, name, now)) return "its job " + name + " has failed";
         if (is_part && name.ends_with(".socket") && now.was_tried && systemd.is_down_for_good(name))
             return "its part " + name + " does not listen";
+        if (is_part && has_ended_beside_its_trigger(systemd, name, now))
+            return "its part " + name + " has ended. If it is a job, write Type=oneshot";
         // The rest runs, and may serve without that part.
         if (name == unit || !part_has_ended(systemd, name, now)) continue;
         if (is_part) return "its part " + name + " has ended";

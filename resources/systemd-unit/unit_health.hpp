@@ -11,7 +11,9 @@
 
 namespace mainstay::systemd_unit {
 
-// False for a job, and for a service that a socket or a timer starts when it is needed.
+// False for a job, and for a unit that is no service.
+[[nodiscard]] bool may_serve(const std::string& unit, const unit_state& now);
+// False for those, and for a service that a socket or a timer starts when it is needed.
 [[nodiscard]] bool is_server(unit_manager& systemd, const std::string& unit, const unit_state& now);
 // True for an active unit without a process of its own.
 [[nodiscard]] bool stands_for_parts(const std::string& unit, const unit_state& now);
@@ -58,6 +60,7 @@ using seen_parts = std::vector<std::pair<std::string, unit_state>>;
 [[nodiscard]] bool wait_for_programs(unit_manager& systemd, const std::string& unit);
 
 // For an active unit: what may be wrong, though it is no sure failure. Empty = nothing.
-[[nodiscard]] std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family);
+[[nodiscard]] std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family,
+                                      const units::word_list& parts);
 
 }  // namespace mainstay::systemd_unit

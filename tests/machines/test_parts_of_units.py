@@ -118,6 +118,31 @@ class PartsOfUnits(MachinesCase):
             self.until("node1", "hactl history | grep service_failed", f"its part {name}.service has ended")
         self.until("node1", STATUS, "restarts its part loop.service again and again")
 
+    def test_the_restart_of_a_part_is_seen_in_each_kind_of_unit(self):
+        slow = "ExecStartPre=/bin/sh -c 'while test -e /run/slow; do sleep 0.1; done'\nExecStart=/bin/sleep 4444\n"
+        units = {"worker.service": "[Unit]\nPartOf=main.service\n[Service]\n" + slow,
+                 "loop.service": "[Unit]\nPartOf=other.service\nStartLimitIntervalSec=0\n"
+                                 "[Service]\nRestart=always\nRestartSec=0\nExecStart=/bin/sleep 1\n",
+                 "door.socket": "[Unit]\nPartOf=door.target\n[Socket]\nListenStream=8123\n",
+                 "box-well.service.d/a.conf": "[Service]\nExecStart=\n" + slow}
+        for unit, text in units.items():
+            self.machines.write("node1", f"/usr/lib/systemd/system/{unit}", text)
+        self.add("main", "ExecStart=/bin/sleep 3333\n[Unit]\nWants=worker.service\n", as_part=False)
+        self.add("other", "ExecStart=/bin/sleep 3333\n[Unit]\nWants=loop.service\n", as_part=False, interval=3)
+        self.add("door", slow + "[Unit]\nRequires=door.socket\n")
+        self.add("box", HANDS_OVER)
+        self.on("node1", "systemctl mask box; touch /run/slow; systemctl restart --no-block worker door box-well")
+        for package, part in (("main", "worker"), ("door", "door"), ("box", "box-well")):
+            self.until("node1", STATUS, f"{package}: resource r is not fully up: {part}.service is activating")
+        self.until("node1", STATUS, "restarts its part loop.service again and again")
+        # No restart may take back the warning that keeps a move from stranding the package.
+        self.until("node1", STATUS, "the next halt fails")
+        self.on("node1", "rm /run/slow")
+        for package in ("main", "door", "box"):
+            self.until("node1", STATUS, f"{package} running")
+        self.assertIn("the next halt fails", self.on("node1", STATUS))
+        self.assertNotIn("seen again", self.on("node1", "hactl history --package box"))
+
     def test_the_failed_job_of_a_timer_only_warns(self):
         self.machines.write("node1", "/usr/lib/systemd/system/job.timer",
                             "[Unit]\nPartOf=job.target\nRequires=job.service\n[Timer]\nOnActiveSec=1h\n")
@@ -127,7 +152,9 @@ class PartsOfUnits(MachinesCase):
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
         self.machines.write("node1", "/usr/lib/systemd/system/web.timer", "[Timer]\nOnActiveSec=1h\n")
         self.add("web", "ExecStart=/bin/sleep 4444\n")
-        self.on("node1", "systemctl start web.timer; systemctl kill -s KILL web")
+        self.on("node1", "systemctl start web.timer; systemctl stop web")
+        self.until("node1", STATUS, "its part web.service has ended. If it is a job")
+        self.on("node1", "systemctl start web; systemctl kill -s KILL web")
         self.until("node1", "hactl history | grep service_failed", "its part web.service has failed")
 
     def test_a_start_repeats_no_job_and_revives_no_retired_unit(self):

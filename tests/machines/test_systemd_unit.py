@@ -115,8 +115,11 @@ class SystemdUnit(MachinesCase):
     def test_postgresql_is_killed_while_it_is_restarted_by_hand(self):
         self.kill_postgresql_while_it_starts("systemctl restart --no-block postgresql@15-main")
 
-    def kill_postgresql_while_it_starts(self, restart, more=""):
-        self.form_with("postgresql@15-main", more)
+    def test_postgresql_is_a_part_and_is_killed_while_it_is_restarted_by_hand(self):
+        self.kill_postgresql_while_it_starts("systemctl restart --no-block postgresql@15-main", unit="postgresql")
+
+    def kill_postgresql_while_it_starts(self, restart, more="", unit="postgresql@15-main"):
+        self.form_with(unit, more)
         # The next server waits for a file of its log. So the kill comes during its start, and a child outlives it.
         self.machines.write("node1", "/etc/postgresql/15/main/conf.d/slow.conf", "restore_command = 'sleep 1008'\n")
         self.on("node1", f"touch /var/lib/postgresql/15/main/recovery.signal; {restart}")

@@ -33,9 +33,11 @@ std::string start_of_resource(const state& current, const std::string& instance,
     const auto found = current.alarms.find(part_alarm(instance) + name);
     if (found == current.alarms.end()) return {};
     const auto& text = found->second.text;
-    const bool is_on_its_way = piece_of_warning(text, 1) == "resource in doubt" && text.ends_with(unit_on_its_way) &&
-                               !text.contains(before_output);
-    return is_on_its_way ? "was not up at its last check, and systemd is at work on it" : "";
+    const auto head = ": resource in doubt: " + name + ": ";
+    const auto begin = text.find(head);
+    const auto end = text.find(unit_on_its_way, begin);
+    if (end == std::string::npos || text.contains(before_output)) return {};
+    return "is not fully up: " + text.substr(begin + head.size(), end - begin - head.size());
 }
 
 bool is_service_starting(const state& current, const std::string& instance, const std::string& name) {

@@ -146,8 +146,8 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     if (!gone) seen.failed_tries = 0;
     if (answer.outcome == call_outcome::ok) seen.was_unwatched = false;
     const bool is_own_word = !answer.text.contains(before_output);  // a user may choose an output
-    bool on_its_way = is_own_word && !gone && answer.text.ends_with(unit_on_its_way);
-    bool is_back = is_own_word && answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
+    bool on_its_way = is_own_word && !gone && answer.text.contains(unit_on_its_way);
+    bool is_back = is_own_word && !gone && answer.text.contains(unit_was_restarted);
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
     if (seen.on_its_way != never && looked_at_ < seen.on_its_way + unit_patience) seen.note_restart(looked_at_);
     // Of an address or storage, `failed` means that the look itself has failed. During a start, a resource may still
@@ -194,8 +194,8 @@ bool health::seen_part::is_news(const char* event, const std::string& text, time
     const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too) &&
                          said.ends_with(or_halt_fails) == own_words.ends_with(or_halt_fails);
     // A unit that has stopped trying must not be shown as "activating". Only the way back needs a pause then.
-    const bool is_on_its_way = own_words.ends_with(unit_on_its_way);
-    if (said.ends_with(unit_on_its_way) != is_on_its_way)
+    const bool is_on_its_way = own_words.contains(unit_on_its_way);
+    if (said.contains(unit_on_its_way) != is_on_its_way)
         quiet = is_on_its_way ? std::min(quiet, quiet_min) : duration{0};
     if (is_same && (doubt.empty() || own_words == said || at < said_at + quiet)) return false;
     quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
