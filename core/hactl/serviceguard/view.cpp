@@ -139,7 +139,7 @@ private:
     static void add_parts(place_view& place, const json& told) {
         auto status_of = [&place](const json& part) -> std::string {
             if (place.status == "down" && !place.halt_failed) return "down";
-            if (place.status != "up") return "unknown";
+            if (place.status != "up" || text_of(part, "state") == "unknown") return "unknown";
             return text_of(part, "state") == "running" ? "up" : "down";
         };
         for (const auto& item : member(told, "services")) {

@@ -383,6 +383,46 @@ private:
                            [](const auto& part) { return part.first.starts_with("external_"); });
     }
 
+    // The log has no news of single parts while a package starts or halts, or while its node is out of reach.
+    static const char* state_of_parts(const json& package) {
+        for (const char* same : {"running", "starting", "halting", "halted"})
+            if (package["state"] == same) return same;
+        return package["state"] == "waiting" ? "halted" : "unknown";
+    }
+
+    void add_parts(const std::string& instance, const package_config& config, json& package) const {
+        const auto& item = state_.packages.at(instance);
+        const auto* usual = state_of_parts(package);
+        const auto* partly = state_.runs_partly(instance);
+        const auto not_started = cluster::parts_warned_of(state_, instance, "service_not_started");
+        const auto in_doubt = cluster::parts_warned_of(state_, instance, "resource_in_doubt");
+        auto state_of = [&](part_kind step, const std::string& name) {
+            if (partly != nullptr && !std::ranges::contains(partly->steps, step)) return "halted";
+            if (item.maintained && item.maintained->services_down.contains(name)) return "failed";
+            if (step == part_kind::resource) return std::ranges::contains(in_doubt, name) ? "unknown" : usual;
+            return std::ranges::contains(not_started, "service " + name) ? "failed" : usual;
+        };
+        auto restarts_of = [&item](const std::string& key) {
+            const auto count = item.restarts.find(key);
+            return count == item.restarts.end() ? 0 : count->second;
+        };
+        package["services"] = json::array();
+        for (const auto& service : config.services)
+            package["services"].push_back(
+                {{"name", service.name},
+                 {"state",
+                  state_of(service.by_script() ? part_kind::control_script : part_kind::service, service.name)},
+                 {"restarts", restarts_of(service.name)},
+                 {"restart_max",
+                  service.restart_max && !service.by_script() ? json(*service.restart_max) : json(nullptr)}});
+        package["resources"] = json::array();
+        for (const auto& resource : config.resources)
+            package["resources"].push_back({{"name", resource.name},
+                                            {"plugin", resource.plugin},
+                                            {"state", state_of(part_kind::resource, resource.name)},
+                                            {"restarts", restarts_of(cluster::restarts_of_resource + resource.name)}});
+    }
+
     // After a restart in place the log still says `running`, but clients are not served.
     void mark_starting_parts(const std::string& instance, json& package) const {
         const auto parts = cluster::starting_parts(state_, instance);
@@ -445,9 +485,6 @@ private:
         if (partly != nullptr)
             out["partial"] = {{"steps", names_of(partly->steps)},
                               {"left_out", names_of(steps_left_out(config, partly->steps))}};
-        auto begins = [partly](part_kind step) {
-            return partly == nullptr || std::count(partly->steps.begin(), partly->steps.end(), step) > 0;
-        };
         if (out["state"] == "halted" && !state_.halted && is_down_unasked(item)) out["ended_by_failure"] = true;
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
@@ -473,30 +510,7 @@ private:
         out["reason"] = end.empty() || item.phase == package_phase::halt_failed
                             ? policy::headline(state_, plan, instance, !is_fresh())
                             : end_text(end, instance);
-        out["services"] = json::array();
-        auto step_state = item.phase == package_phase::running && end.empty() ? "running" : "halted";
-        auto not_started = cluster::parts_warned_of(state_, instance, "service_not_started");
-        for (const auto& service : config.services) {
-            auto count = item.restarts.find(service.name);
-            bool ended = (item.maintained && item.maintained->services_down.contains(service.name)) ||
-                         std::count(not_started.begin(), not_started.end(), "service " + service.name) > 0;
-            out["services"].push_back(
-                {{"name", service.name},
-                 {"state", !begins(service.by_script() ? part_kind::control_script : part_kind::service) ? "halted"
-                           : ended                                                                       ? "failed"
-                                                                                                         : step_state},
-                 {"restarts", count == item.restarts.end() ? 0 : count->second},
-                 {"restart_max",
-                  service.restart_max && !service.by_script() ? json(*service.restart_max) : json(nullptr)}});
-        }
-        out["resources"] = json::array();
-        for (const auto& resource : config.resources) {
-            auto count = item.restarts.find(cluster::restarts_of_resource + resource.name);
-            out["resources"].push_back({{"name", resource.name},
-                                        {"plugin", resource.plugin},
-                                        {"state", begins(part_kind::resource) ? step_state : "halted"},
-                                        {"restarts", count == item.restarts.end() ? 0 : count->second}});
-        }
+        add_parts(instance, config, out);
         mark_starting_parts(instance, out);
         return out;
     }

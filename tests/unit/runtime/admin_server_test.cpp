@@ -650,11 +650,12 @@ TEST_CASE("without a quorum the status says what this node has seen of its own p
         node::local_record record;
         record.packages["db"] = {past.package("db").generation, 1, node::runner_phase::running, {}, {}};
         lab.backend.restart(past, record);
-        CHECK_THAT(told(), Catch::StartsWith(R"(halting, probe halted, n1 has ["db"]: db is being halted here)"));
+        CHECK_THAT(told(), Catch::StartsWith(R"(halting, probe halting, n1 has ["db"]: db is being halted here)"));
         bool fails = GENERATE(false, true);
         lab.backend.end_scripts(fails ? 1 : 0);
-        CHECK_THAT(told(), Catch::StartsWith(fails ? R"(failed, probe halted, n1 has ["db"]: the halt of db has failed)"
-                                                   : "halted, probe halted, n1 has []: db was halted here"));
+        CHECK_THAT(told(),
+                   Catch::StartsWith(fails ? R"(failed, probe unknown, n1 has ["db"]: the halt of db has failed)"
+                                           : "halted, probe halted, n1 has []: db was halted here"));
     }
 }
 
