@@ -13,6 +13,7 @@
 #include "cluster/stray_words.hpp"
 #include "node/survey.hpp"
 #include "runtime/key_change.hpp"
+#include "runtime/own_files.hpp"
 #include "runtime/plugin/loader.hpp"
 #include "runtime/program_files.hpp"
 #include "runtime/store.hpp"
@@ -29,11 +30,6 @@ constexpr int early_looks_max = 20;
 constexpr int early_port_looks = 3;
 
 // In nanoseconds; 0 if there is no such file.
-std::int64_t change_time_of(const std::string& file) {
-    struct stat info{};
-    return ::stat(file.c_str(), &info) == 0 ? info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec : 0;
-}
-
 // This daemon has the key in its memory. The next one needs the file.
 std::string against_key_file(const std::string& file, const std::string& key_in_use) {
     auto key = secret::read_key_file(file);

@@ -39,6 +39,11 @@ named_text read_if_roots(const std::string& path) {
 
 }  // namespace
 
+std::int64_t change_time_of(const std::string& file) {
+    struct stat info{};
+    return ::stat(file.c_str(), &info) == 0 ? info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec : 0;
+}
+
 named_text read_text(const std::string& path) {
     std::error_code ignored;
     if (std::filesystem::is_directory(path, ignored)) return {path, {}, "is a directory; a file was expected"};

@@ -1,6 +1,7 @@
 // The configuration files on this machine's disk: read, and replaced. Used by the daemon and by hactl.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,8 @@ namespace mainstay::runtime {
 
 using guard::unique_fd;
 
+// In nanoseconds; 0 if the file is missing.
+[[nodiscard]] std::int64_t change_time_of(const std::string& file);
 // A file that can't be read says so in `unreadable`.
 [[nodiscard]] named_text read_text(const std::string& path);
 // cluster.conf, then packages/*.conf in the order of their names. A file that a user may change counts as unreadable,

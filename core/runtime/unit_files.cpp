@@ -17,6 +17,7 @@
 
 #include "base/unit_name.hpp"
 #include "guard/writers.hpp"
+#include "runtime/own_files.hpp"
 #include "runtime/unit_locks.hpp"
 #include "units/settings.hpp"
 
@@ -464,6 +465,13 @@ std::string cut_to_fit(std::string words, std::size_t bytes_max) {
 
 std::set<std::string> family_of_unit(const std::string& unit) {
     return family_in_files(real_name(unit), started_with(unit));
+}
+
+// Each reload makes the folders of the generators anew. systemd removes those that stay empty, so their parent counts.
+std::int64_t last_change_of_units() {
+    auto newest = change_time_of("/run/systemd");
+    for (auto folder : unit_folders) newest = std::max(newest, change_time_of(std::string(folder)));
+    return newest;
 }
 
 bool is_active_and_disabled(const std::string& unit) {

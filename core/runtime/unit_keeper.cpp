@@ -153,14 +153,18 @@ void unit_keeper::look(const node::node& core) {
     auto locks = locks_for(families_);
     bool lacks =
         std::any_of(locks.begin(), locks.end(), [this](const auto& item) { return !has_lock(places_, item.first); });
-    if (active_ && (boot_now() >= due_ || lacks || !lock_troubles_.empty())) write(core);
+    // A new part needs a lock. But each start of a unit reloads systemd too, and a reading would slow that start down.
+    const bool may_have_grown = !units_.empty() && reached_.empty() && last_change_of_units() != units_changed_;
+    if (active_ && (boot_now() >= due_ || lacks || may_have_grown || !lock_troubles_.empty())) write(core);
 }
 
 void unit_keeper::restore_locks() {
-    auto locks = locks_for(families_);
-    // A package may have been removed since the families were read.
-    std::erase_if(locks,
-                  [this](const auto& item) { return !units_.contains(item.second) || has_lock(places_, item.first); });
+    auto families = families_;
+    // A package may have been removed since the families were read, or a part installed.
+    std::erase_if(families, [this](const auto& item) { return !units_.contains(item.first); });
+    for (auto& [name, family] : families) family.merge(family_of_unit(name));
+    auto locks = locks_for(families);
+    std::erase_if(locks, [this](const auto& item) { return has_lock(places_, item.first); });
     lock_troubles_.clear();
     if (add_locks(places_, locks, lock_troubles_)) reload_systemd();
 }
@@ -184,6 +188,7 @@ void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
 void unit_keeper::write(const node::node& core) {
     if (!core.settled()) return;
     unwritten_ = false;
+    units_changed_ = last_change_of_units();
     auto now = std::make_shared<lock_reading>();
     // Not by `units_`: in the turn in which a new node catches up, those are still of an old configuration.
     for (const auto& [name, packages] : units_to_lock(core.state().config, core.name())) now->families[name];

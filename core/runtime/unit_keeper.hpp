@@ -49,9 +49,10 @@ private:
     bool active_;
     lock_places places_;
     std::map<std::string, locked_unit> units_;
-    std::set<std::string> reached_;  // the packages whose start has reached a unit
-    unit_families families_;         // as they were read last
-    bool unwritten_ = false;         // the configuration has changed, and the locks have not followed yet
+    std::set<std::string> reached_;   // the packages whose start has reached a unit
+    unit_families families_;          // as they were read last
+    bool unwritten_ = false;          // the configuration has changed, and the locks have not followed yet
+    std::int64_t units_changed_ = 0;  // last_change_of_units() before the last reading
     time_point kills_until_;
     time_point due_ = time_point::min();
     std::map<std::string, std::string> lock_troubles_;  // by unit

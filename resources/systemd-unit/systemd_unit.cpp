@@ -155,6 +155,7 @@ public:
         restarts_ = {{unit_, {.at_last_look = 0}}};
         newest_start_ = 0;
         still_ended_.clear();
+        have_run_.clear();
         triggered_.clear();
         start_triggers(systemd);
         starting_ = {};
@@ -168,6 +169,7 @@ public:
         for (const auto& [name, state] : look_at_family(systemd, unit_, now, parts)) {
             note_stop_command(systemd, name, state);
             (void)has_lost_server(systemd, name, state);
+            if (state.active == "active") have_run_.insert(name);
         }
         auto wrong = end != "done"                     ? why(end)
                      : systemd.is_down_for_good(unit_) ? "it is not active after its start"
@@ -520,6 +522,18 @@ private:
         return any ? "" : "its part " + parts.front().first + " is inactive";
     }
 
+    // A part whose condition was never met is meant to be off on this node. One that has run may be missed.
+    std::string skipped_part(unit_manager& systemd, const seen_parts& family, const std::vector<std::string>& parts) {
+        std::string doubt;
+        for (const auto& [part, now] : family) {
+            if (now.active == "active") have_run_.insert(part);
+            if (now.active == "inactive" && now.load == "loaded" && !now.was_tried && have_run_.contains(part) &&
+                mainstay::units::has_word(parts, part) && is_server(systemd, part, now))
+                doubt = "its part " + part + " has ended, and systemd has skipped its next start (systemctl status)";
+        }
+        return doubt;
+    }
+
     // A restart of the unit or of a part is no failure. But clients and checks notice it, so the daemon has to know.
     sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
                                     const seen_parts& family) {
@@ -530,6 +544,7 @@ private:
         const auto parts = family.size() > 1 ? parts_of(systemd, unit_) : std::vector<std::string>();
         auto newest = std::pair{whole.active_since, unit_};
         auto doubt = doubt_about(systemd, unit_, family, parts);
+        if (doubt.empty()) doubt = skipped_part(systemd, family, parts);
         for (const auto& [part, now] : family) {
             if (!mainstay::units::has_word(parts, part) || !may_serve(part, now)) continue;
             // This is no failure, because some workers are made to exit after each piece of work.
@@ -591,6 +606,7 @@ private:
     std::string against_halt_;           // why the next halt would fail, at the last status
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
+    std::set<std::string> have_run_;     // the parts that were seen active since the start
     std::set<std::string> triggered_;    // the services of the sockets, timers and paths that the halt has stopped
     mainstay::systemd_unit::start_watch starting_;
     std::optional<mainstay::systemd_unit::unit_watch> watch_;

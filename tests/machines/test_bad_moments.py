@@ -76,7 +76,13 @@ class BadMoments(MachinesCase):
         self.until("node1", ORDER, "mainstay.service")
         self.on("node1", "systemctl isolate multi-user.target; systemctl is-active nginx")
         self.until("node2", "systemctl show -p DropInPaths nginx", "zz-mainstay-lock.conf")
-        said = self.on("node2", "systemctl revert nginx; systemctl stop mainstay; hactl node reset --yes")
+        part = ("printf '[Unit]\\nPartOf=nginx.service\\n[Service]\\nExecStart=/bin/sleep 1000\\n' "
+                ">/etc/systemd/system/{0}.service; systemctl add-wants nginx.service {0}")
+        self.on("node2", part.format("early"))
+        self.until("node2", "systemctl show -p DropInPaths early", "zz-mainstay-lock.conf")
+        said = self.on("node2", f"systemctl revert nginx; {part.format('late')}; systemctl stop mainstay; "
+                                "hactl node reset --yes")
+        self.on("node2", "test -e /etc/systemd/system/late.service.d/zz-mainstay-lock.conf")
         self.refused("node2", "systemctl daemon-reload; systemctl start nginx; systemctl is-active nginx")
         self.on("node2", said.split("without a cluster: ")[1])
         self.on("node2", "systemctl start nginx; systemctl is-active nginx")

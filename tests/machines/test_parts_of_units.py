@@ -1,4 +1,6 @@
 """What holds for the unit of a resource also holds when that unit is a part of a target."""
+import json
+
 from case import INSTALL, MachinesCase
 
 # A file stands for the server that another program runs.
@@ -26,6 +28,9 @@ class PartsOfUnits(MachinesCase):
                             f"resource_param unit {name}.{'target' if as_part else 'service'}\n")
         self.on("node1", "hactl package add p.conf")
 
+    def state_of_resource(self):
+        return json.loads(self.on("node1", "hactl status --json"))["packages"][0]["resources"][0]["state"]
+
     def test_no_halt_succeeds_without_the_stop_command(self):
         cases = [(HANDS_OVER, False, "--now"), (HANDS_OVER, True, ""), (HANDS_OVER, True, "--now"),
                  (CLIENT, False, ""), (CLIENT, True, "--now")]
@@ -46,6 +51,7 @@ class PartsOfUnits(MachinesCase):
         self.assertIn("halt_exit_1", self.on("node1", "hactl package halt box --plan || true"))
         for _ in range(2):
             self.assertIn(f"{NOTES}/edited/box.service", self.refused("node1", "hactl package halt box"))
+        self.assertEqual(self.state_of_resource(), "unknown")
         self.on("node1", f"rm /run/box.up {NOTES}/edited/box.service")
         self.on("node1", "hactl package halt box; hactl package start box; hactl package halt box")
 
@@ -55,6 +61,7 @@ class PartsOfUnits(MachinesCase):
         self.until("node1", f"ls {NOTES}/oneshot", "stack.service")
         self.on("node1", "hactl package disable stack; hactl package maintenance on stack; systemctl mask --now stack")
         self.until("node1", "cat /var/log/mainstay/mainstayd.log", "can't run the stop command")
+        self.machines.wait("the resource has failed", lambda: self.state_of_resource() == "failed")
         self.on("node1", "systemctl unmask stack; hactl package halt stack; test ! -e /run/stack.up")
 
     def test_a_part_that_was_stopped_and_retired_holds_no_halt_up(self):
@@ -81,7 +88,10 @@ class PartsOfUnits(MachinesCase):
         self.machines.write("node1", "/usr/lib/systemd/system/door.socket",
                             "[Unit]\nPartOf=door.target\n[Socket]\nListenStream=8123\n")
         self.add("door", "ExecStart=/bin/sleep 2222\n[Unit]\nRequires=door.socket\n")
+        self.add("skip", "ExecStart=/bin/sleep 1111\n[Unit]\nConditionPathExists=!/run/skip\n")
         self.on("node1", "pkill -xf '/bin/sleep 4444'; systemctl stop door.socket")
+        self.on("node1", "touch /run/skip; systemctl restart skip")
+        self.until("node1", STATUS, "its part skip.service has ended, and systemd has skipped")
         self.until("node1", STATUS, "its part door.socket does not listen")
         self.until("node1", STATUS, "stays.service has no process")
         self.until("node1", STATUS, "its part worker.service has ended")
