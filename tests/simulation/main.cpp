@@ -140,8 +140,8 @@ public:
         std::vector<std::thread> workers;
         for (unsigned i = 0; i < std::max(1U, std::thread::hardware_concurrency()); ++i)
             workers.emplace_back([&] {
-                for (auto at = next_++;
-                     chosen_.hours > 0 ? std::chrono::steady_clock::now() < deadline : at < seeds_.size(); at = next_++)
+                for (auto at = next_++; chosen_.hours > 0 ? std::chrono::steady_clock::now() < deadline : goes_on(at);
+                     at = next_++)
                     take(sim::run(plan_of(at < seeds_.size() ? seeds_[at] : chosen_.from + at)));
             });
         for (auto& worker : workers) worker.join();
@@ -191,13 +191,25 @@ private:
         std::fflush(stdout);
     }
 
-    int report(double wall) {
-        std::vector<std::string> missing;
+    std::vector<std::string> never_happened() {
         // A small batch can't have seen everything.
         constexpr std::uint64_t coverage_from = 500;
+        const std::lock_guard lock(mutex_);
+        std::vector<std::string> missing;
         if (done_ >= coverage_from && !chosen_.replay.drills)
             for (const auto& name : sim::expected_counts())
                 if (counts_[name] == 0) missing.push_back(name);
+        return missing;
+    }
+
+    // A thousand seeds may miss a rare mark by chance. So the batch goes on with the next seeds before it fails.
+    bool goes_on(std::size_t at) {
+        constexpr std::size_t more_max = 3'000;
+        return at < seeds_.size() || (at < seeds_.size() + more_max && !never_happened().empty());
+    }
+
+    int report(double wall) {
+        const auto missing = never_happened();
         for (const auto& name : missing) fmt::print("never happened: {}\n", name);
         if (chosen_.json) {
             std::string counts;
