@@ -139,6 +139,11 @@ std::vector<file_change> follow_change(std::span<const named_text> files, const 
         return chapter_text(after, name, own == given.end() ? former : own->text);
     };
     auto missing = changed;
+    // If a chapter stands in two files, the other one is most likely a backup.
+    std::set<std::string> in_usual_file;
+    for (const auto& file : files)
+        for (const auto& item : chapters_of(file))
+            if (file.name == usual_file_of(item.name, config_dir)) in_usual_file.insert(item.name);
     std::map<std::string, file_change> wanted;
     for (const auto& file : files)
         for (const auto& item : chapters_of(file)) {
@@ -147,7 +152,8 @@ std::vector<file_change> follow_change(std::span<const named_text> files, const 
                 into.text += item.text;
                 continue;
             }
-            if (missing.erase(item.name) != 0) into.text += text_for(item.name, item.text);
+            const bool is_copy = in_usual_file.contains(item.name) && file.name != usual_file_of(item.name, config_dir);
+            if (!is_copy && missing.erase(item.name) != 0) into.text += text_for(item.name, item.text);
             if (!means_the_same(before, item.name, item.text) && !means_the_same(after, item.name, item.text))
                 into.unapplied = true;
         }

@@ -52,6 +52,13 @@ TEST_CASE("files follow a change") {
         CHECK(changes()[0].text.empty());
         CHECK(changes()[1].file == "/e/packages/shop.conf");
     }
+    SECTION("a backup does not take the place of the package's own file") {
+        files.push_back({"/e/packages/mail.conf", "package_name mail\nnode_name n1\n"});
+        after.packages[1].priority = 8;
+        REQUIRE(changes().size() == 2);
+        CHECK_THAT(changes()[0].text, !Contains("mail"));
+        CHECK_THAT(changes()[1].text, Contains("priority 8"));
+    }
     SECTION("a node without files gets some that mean the same") {
         after.packages.pop_back();
         after.cluster.subnets.insert(after.cluster.subnets.begin(), "10.9.0.0/16");
