@@ -95,7 +95,7 @@ class SystemdUnit(MachinesCase):
                 self.machines.write(node, f"/etc/systemd/system/{name}.service", text)
         text = DB.replace("postgresql@15-main", unit) + "resource_check_interval 1\n" + more
         self.machines.write("node1", "/root/db.conf", text)
-        self.on("node1", "hactl package add db.conf")
+        return " ".join(self.on("node1", "hactl package add db.conf").split())
 
     def test_nothing_of_a_unit_stays_behind(self):
         self.form_with("app1.2")
@@ -183,7 +183,7 @@ class SystemdUnit(MachinesCase):
         self.assertNotRegex(self.on("node2", "hactl history"), "halt_exit|is gone|fence")
 
     def test_a_unit_that_only_has_parts(self):
-        self.form_with("postgresql")
+        self.assertIn("name your instance", self.form_with("postgresql"))
         self.on("node1", "hactl package move db node2")
         self.wait_for_the_lock("node1", "postgresql@15-main")
         self.refused("node1", f"systemctl start postgresql@15-main; {QUERY}")

@@ -81,6 +81,14 @@ void judge_timer(const named_program& item, const program_looks& looks, problems
                "if that does harm, switch it off with systemctl edit");
 }
 
+// Debian makes each instance of PostgreSQL on a machine a part of this unit, also one that is made for a test.
+void judge_unit_of_all_instances(const named_program& item, problems& found) {
+    if (!item.required || item.path.substr(unit_prefix.size()) != "postgresql.service") return;
+    report(found, item, false,
+           "postgresql.service stands for all instances on a node. The package would fail when any of them ends, also "
+           "one that somebody makes later; name your instance, such as postgresql@15-main (pg_lsclusters lists them)");
+}
+
 // systemd calls a mount inactive while a user's namespace or a renamed directory still holds its disk.
 void judge_disks_of_unit(const named_program& item, const program_looks& looks, problems& found) {
     for (const bool is_own : {true, false}) {
@@ -204,6 +212,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     judge_writers_of_unit(item, looks, found);
     judge_unit_beside_mainstay(item, looks, found);
     judge_timer(item, looks, found);
+    judge_unit_of_all_instances(item, found);
     judge_disks_of_unit(item, looks, found);
     judge_late_answers(item, looks, found);
     judge_parts_of_unit(item, looks, found);
