@@ -31,9 +31,10 @@ std::string misuse_of(const command& chosen, const invocation& given) {
     }
     auto allowed = " socket json help version " + std::string(chosen.options) + ' ';
     for (const auto& option : given.options) {
-        if (!allowed.contains(' ' + option + ' ')) {
-            return fmt::format("hactl {} knows no option --{}", chosen.name, option);
-        }
+        if (allowed.contains(' ' + option + ' ')) continue;
+        const bool certifies = option == "yes" && chosen.name == "cluster run" && !given.certify_down.empty();
+        return fmt::format("hactl {} knows no option --{}{}", chosen.name, option,
+                           certifies ? ": it reads the name of each node from standard input, as your promise" : "");
     }
     bool takes_node = chosen.arguments.contains("[NODE]");
     bool twice = takes_node && given.words.size() > 1 && !given.node.empty();

@@ -29,8 +29,8 @@ std::vector<std::string> silent_links(const json& status) {
             auto name = "heartbeat link " + text_of(link, "name");
             auto tells = [&name](const json& alarm) { return text_of(alarm, "text").starts_with(name + ' '); };
             bool is_peer = text_of(node, "state") == "running" && text_of(node, "name") != text_of(status, "node");
-            if (is_peer && !is_set(link, "up") && !failed_here.contains(text_of(link, "name")) &&
-                std::none_of(alarms.begin(), alarms.end(), tells))
+            if (is_peer && !is_set(link, "up") && !is_set(link, "too_early") &&
+                !failed_here.contains(text_of(link, "name")) && std::none_of(alarms.begin(), alarms.end(), tells))
                 found.push_back("nothing comes from " + text_of(node, "name") + " over " + name);
             // Only the node itself knows such a cause.
             if (auto cause = text_of(link, "text"); !cause.empty()) found.push_back(name.append(": ").append(cause));

@@ -35,6 +35,10 @@ table::cell links_cell(const json& node) {
                 out.push_back({name + " silent", tone::dim});
                 continue;
             }
+            if (is_set(link, "too_early")) {
+                out.push_back({name + " not heard yet", tone::warn});
+                continue;
+            }
             bool alone = is_set(link, "alone");
             out.push_back({name + (alone ? " hears nobody" : " DOWN"), alone ? tone::warn : tone::bad});
             continue;

@@ -108,6 +108,7 @@ private:
             const auto& there = item_named(member(told_of(node), "links"), link.name);
             const auto& here = item_named(member(told_of(out_.own_node), "links"), link.name);
             if (is_set(there, "up")) return "up";
+            if (is_set(there, "too_early")) continue;
             if (there.contains("text") || (!there.is_null() && is_set(here, "up"))) return "down";
         }
         return "unknown";

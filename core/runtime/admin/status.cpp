@@ -232,6 +232,12 @@ private:
         return out;
     }
 
+    // A new daemon has to agree on a key with each peer, and then wait for its next beat.
+    [[nodiscard]] bool has_just_begun_on(const link_status& link) const {
+        constexpr duration first_contact{3'000'000};
+        return now_ - core_.clock().started_at < first_contact + 2 * link.beat_period;
+    }
+
     // As seen from here; the own node's link is as good as its worst living peer.
     void add_link(json& list, const link_status& link, const std::string& name) const {
         bool own = name == core_.name();
@@ -256,6 +262,7 @@ private:
                         {"rtt_us", round_trip.count() > 0 ? json(round_trip.count()) : json(nullptr)},
                         {"loss_percent", loss}});
         if (own && link.local_fault) list.back()["text"] = link.text;
+        if (!up && !link.local_fault && has_just_begun_on(link)) list.back()["too_early"] = true;
         if (own && !up && !link.local_fault && is_fresh() && cluster::nodes_up(state_) == 1)
             list.back()["alone"] = true;
     }

@@ -222,6 +222,15 @@ TEST_CASE("the line for monitoring has the cause of a fault in one of the node's
     CHECK_THAT(health_of(status).text, !Catch::Contains("nothing comes"));  // this node can't know that
 }
 
+TEST_CASE("a daemon that has just begun calls no link down") {
+    auto status = portal();
+    status["nodes"][1]["links"][0]["up"] = false;
+    CHECK_THAT(health_of(status).text, Catch::Contains("nothing comes"));
+    status["nodes"][1]["links"][0]["too_early"] = true;
+    CHECK_THAT(health_of(status).text, !Catch::Contains("nothing comes"));
+    CHECK_THAT(render_status(status, plain), Catch::Contains("ring0 not heard yet") && !Catch::Contains("DOWN"));
+}
+
 TEST_CASE("the check names a wrong key also while the others have a quorum") {
     auto status = portal();
     status["nodes"][2]["state"] = "left";
