@@ -95,7 +95,10 @@ policy::standing standing_of(const node& core, time_point now, wall_time wall) {
             out.devices_changed.insert(device.name);
         // What it can't do for some nodes only is on record as an alarm.
         works = works || (seen != core.devices().all().end() && seen->second.works && !seen->second.fails_for_all());
-        if (!works && !has_fenced(state, device.name)) out.devices_unseen.insert(device.name);
+        // An earlier fence does not show that this node reaches the device now. So its first probe is awaited.
+        const bool awaits_probe =
+            device.probe_interval.count() > 0 && (seen == core.devices().all().end() || !seen->second.works);
+        if (!works && (awaits_probe || !has_fenced(state, device.name))) out.devices_unseen.insert(device.name);
     }
     return out;
 }
