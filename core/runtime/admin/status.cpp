@@ -242,12 +242,14 @@ private:
     void add_link(json& list, const link_status& link, const std::string& name) const {
         bool own = name == core_.name();
         bool any = false;
+        bool was_heard = false;
         bool up = false;
         duration round_trip{0};
         double loss = 0;
         for (const auto& peer : link.peers) {
             if (!own && peer.name != name) continue;
             any = true;
+            was_heard = was_heard || peer.heard != time_point::min();
             if (!is_heard(link, peer)) continue;
             up = true;
             round_trip = std::max(round_trip, peer.round_trip);
@@ -262,7 +264,7 @@ private:
                         {"rtt_us", round_trip.count() > 0 ? json(round_trip.count()) : json(nullptr)},
                         {"loss_percent", loss}});
         if (own && link.local_fault) list.back()["text"] = link.text;
-        if (!up && !link.local_fault && has_just_begun_on(link)) list.back()["too_early"] = true;
+        if (!was_heard && !link.local_fault && has_just_begun_on(link)) list.back()["too_early"] = true;
         if (own && !up && !link.local_fault && is_fresh() && cluster::nodes_up(state_) == 1)
             list.back()["alone"] = true;
     }
