@@ -424,9 +424,12 @@ bool is_server_that_stays(const std::string& unit, const std::set<std::string>& 
     if (units::is_shipped(file) && named_by(unit, {"WantedBy"}).empty()) return false;
     if (auto words = named_by(unit, {"StopWhenUnneeded"}); !words.empty() && is_yes(words.back())) return false;
     if (units::has_word(named_by(unit, {"Type"}), "oneshot") && named_by(unit, {"ExecStop"}).empty()) return false;
-    if (stops_with(unit, family)) return false;
+    // A halt also stops the sockets and timers of its services.
+    if (stops_with(unit, family) || family.contains(triggered_by(unit))) return false;
     std::set<std::string> visited;
-    return enabled_starter(unit, family, visited).empty();
+    if (!enabled_starter(unit, family, visited).empty()) return false;
+    // An enabled unit may need it. Then it runs on each node on purpose.
+    return !started_with("multi-user.target").contains(' ' + unit + ' ');
 }
 
 // The first unit of each `systemctl start` in the commands of its start.

@@ -26,12 +26,15 @@ class SecondCopies(MachinesCase):
     def test_a_server_that_no_halt_would_stop(self):
         self.form_as_the_readme_says()
         server = "[Service]\nExecStart=/bin/sleep 7000\n"
-        units = {"t.target": "[Unit]\nWants=tied.service loose.service job.service dbus.socket\n",
-                 "tied.service": "[Unit]\nPartOf=t.target\n" + server, "loose.service": server,
+        units = {"t.target": "[Unit]\nWants=tied.service loose.service job.service dbus.socket cache.service\n",
+                 "cache.service": server, "host.service": "[Unit]\nRequires=cache.service\n" + server,
+                 "tied.socket": "[Socket]\nListenStream=/run/tied\n",
+                 "tied.service": "[Unit]\nPartOf=t.target\nRequires=tied.socket\n" + server, "loose.service": server,
                  "job.service": "[Service]\nType=oneshot\nExecStart=/bin/true\n"}
         for node in self.machines.names:
             for name, text in units.items():
                 self.machines.write(node, f"/etc/systemd/system/{name}", text)
+            self.on(node, "systemctl add-wants multi-user.target host")
         self.machines.write("node1", "/root/t.conf", "package_name t\nnode_name *\nresource_name r\n"
                             "resource_plugin systemd-unit\nresource_param unit t.target\n")
         said = " ".join(self.on("node1", "hactl package add t.conf").split())
@@ -48,7 +51,7 @@ class SecondCopies(MachinesCase):
         self.on("node1", "sed 's/name t/name a/; s/t.target/a/' t.conf >a.conf")
         said = " ".join(self.on("node1", "hactl package add a.conf").split())
         self.assertRegex(said, r"a.service starts worker.service[^=]*PartOf=a.service on node1 \(")
-        self.assertIn("a.service starts loose.service", said)
+        self.assertRegex(said, r"a.service starts loose.service[^=]*Package t starts it too")
         self.on("node1", "hactl package move a node2")
         # Mainstay reloads systemd when it locks the new part, and may be faster than the check.
         said = self.on("node1", tie + "; hactl cluster check; systemctl show -p NeedDaemonReload worker")

@@ -109,9 +109,28 @@ void judge_alias(const named_program& item, const unit_names& names, problems& f
                         written, *names.own.begin()));
 }
 
+using named_units = std::vector<std::pair<const named_program*, unit_names>>;
+
+// With PartOf=, the halt of one package would stop the helper for all its other users.
+std::string advice_for_loose_unit(const named_program& item, const std::string& helper,
+                                  const std::vector<std::string>& nodes, const named_units& units) {
+    const auto other = std::ranges::find_if(units, [&](const auto& each) {
+        return each.first->package != item.package && each.second.all.contains(helper);
+    });
+    if (other != units.end())
+        return "Package " + other->first->package +
+               " starts it too. If every node should run it, enable it. Else give it a package of its own, and let "
+               "both depend on that";
+    return fmt::format(
+        "If every node should run it, or another unit needs it, enable it. Else give it PartOf={} on {} (systemctl "
+        "edit)",
+        item.path.substr(unit_prefix.size()), findings::listed(nodes));
+}
+
 // It may be a helper that each node should have, so this is a warning.
-void judge_loose_units(const named_program& item, const unit_names& names, const program_looks& looks,
-                       const std::map<std::string, const named_program*>& owners, problems& found) {
+void judge_loose_units(const named_program& item, const unit_names& names, const named_units& units,
+                       const program_looks& looks, const std::map<std::string, const named_program*>& owners,
+                       problems& found) {
     if (item.nodes.size() < 2) return;
     for (const auto& word : names.all) {
         const auto name = word.starts_with(loose_unit) ? word.substr(std::string_view(loose_unit).size()) : "";
@@ -121,10 +140,8 @@ void judge_loose_units(const named_program& item, const unit_names& names, const
         if (nodes.empty()) continue;
         checking::add_warning(
             found, item.where, item.keyword,
-            fmt::format("{0} starts {1}, but a halt does not stop it, so it runs on two nodes after a "
-                        "move. Give it PartOf={0} on {2} (systemctl edit). If every node "
-                        "should run it, enable it",
-                        item.path.substr(unit_prefix.size()), name, findings::listed(nodes)));
+            fmt::format("{} starts {}, but a halt does not stop it, so it runs on two nodes after a move. {}",
+                        item.path.substr(unit_prefix.size()), name, advice_for_loose_unit(item, name, nodes, units)));
     }
 }
 
@@ -180,7 +197,7 @@ void judge_equal_init_scripts(const std::vector<named_program>& programs, const 
 
 void judge_shared_units(const configuration& config, const std::vector<named_program>& programs,
                         const program_looks& looks, problems& found) {
-    std::vector<std::pair<const named_program*, unit_names>> units;
+    named_units units;
     std::map<std::string, const named_program*> owners;
     for (const auto& item : programs) {
         if (!item.path.starts_with(unit_prefix) || item.goes || item.of_init_script) continue;
@@ -192,7 +209,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
         for (const auto& name : names.parts) owners.emplace(name, item);
     for (const auto& [item, names] : units)
         if (find_package(config, item->package)->type == package_config::kind::failover)
-            judge_loose_units(*item, names, looks, owners, found);
+            judge_loose_units(*item, names, units, looks, owners, found);
     for (const auto& [item, own] : units)
         for (const auto& [other, others] : units)
             if (item->package != other->package)
