@@ -1,5 +1,6 @@
 #include "guard/as_user.hpp"
 
+#include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
 #include <sys/stat.h>
@@ -7,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstdio>
@@ -16,6 +18,7 @@
 
 #include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
+#include "guard/unique_fd.hpp"
 #include "machine/busy_program.hpp"
 
 namespace mainstay::guard {
@@ -37,6 +40,18 @@ result<account> unprivileged_account(const std::string& name) {
     return account{entry.pw_uid, entry.pw_gid, entry.pw_dir, std::move(groups)};
 }
 
+namespace {
+
+// The interpreter of a script has to read it. A binary needs no such right.
+bool needs_interpreter(const std::string& file, const struct stat& info) {
+    if (!S_ISREG(info.st_mode)) return false;
+    const unique_fd opened(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC));
+    std::array<char, 2> head{};
+    return opened && ::read(opened.get(), head.data(), head.size()) == 2 && head == std::array{'#', '!'};
+}
+
+}  // namespace
+
 bool is_closed_to(const account& user, const std::string& program) {
     constexpr std::ptrdiff_t depth_max = 64;  // the user may choose where a link leads
     for (const auto& way : {program, real_path(program)}) {
@@ -47,9 +62,10 @@ bool is_closed_to(const account& user, const std::string& program) {
             struct stat info{};
             if (::stat(here.c_str(), &info) != 0) break;
             bool in_group = std::count(user.groups.begin(), user.groups.end(), info.st_gid) > 0;
-            mode_t needed = info.st_uid == user.uid ? S_IXUSR : in_group ? S_IXGRP : S_IXOTH;
+            const mode_t rights = info.st_mode & (info.st_uid == user.uid ? S_IRWXU : in_group ? S_IRWXG : S_IRWXO);
+            const bool lacks = (rights & 0111U) == 0 || ((rights & 0444U) == 0 && needs_interpreter(here, info));
             auto has = [&here](const char* list) { return ::getxattr(here.c_str(), list, nullptr, 0) > 0; };
-            if ((info.st_mode & needed) == 0 && !has("system.posix_acl_access") && !has("system.nfs4_acl")) return true;
+            if (lacks && !has("system.posix_acl_access") && !has("system.nfs4_acl")) return true;
         }
     }
     return false;

@@ -306,8 +306,10 @@ class RootCommands(MachinesCase):
 
     def no_part_of_a_line_is_roots_with_a_service_user(self):
         self.on("node1", "useradd -o -u 0 toor; useradd -G root wheel; install -m 700 /bin/true /opt/closed")
+        self.machines.write("node1", "/opt/unread", "#!/bin/sh\n", 0o711)
         for user, line, wanted in (("nemo", HIS, "there is no user nemo on node1"), ("root", HIS, "other than root"),
                                    ("wheel", HIS, "id of root"), ("postgres", "/opt/closed", "may not run"),
+                                   ("postgres", "/opt/unread", "may not run"),
                                    ("toor", HIS, "id of root"), ("postgres", f"/bin/su bin -c {HIS}", "only root may")):
             self.assertIn(wanted, self.check(f"service_name s\nservice_user {user}\nservice_cmd {line}\n"))
         self.assertIn("good\naccepted", self.check(
