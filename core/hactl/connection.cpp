@@ -46,7 +46,8 @@ std::string read_last_error() {
             after = 0;
         }
         if (line.contains(" info: asked to end")) {
-            found = "\nIt was stopped: " + line;
+            found =
+                "\nIt has not run since its last stop; systemctl status mainstay shows whether a start waits: " + line;
             after = last_words;  // what it does until it ends changes nothing
         }
         if (line.contains(" info: mainstayd on ")) found.clear();
