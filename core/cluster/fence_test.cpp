@@ -452,7 +452,11 @@ std::string failed_fence_test_text(const state& now, node_id executor, node_id t
 void fail_fence_test_of(state& now, node_id executor, wall_time when) {
     auto target = fence_test_of(now, executor);
     if (!now.nodes.contains(target)) return;
-    auto text = failed_fence_test_text(now, executor, target);
+    // The result may stand in the log that was given up. Then the executor may have gone down much later.
+    auto text = now.nodes.at(executor).status_by.reason.contains("certified")
+                    ? fmt::format("{} was to switch {} off, and was certified down before the result was known here.",
+                                  now.node_name(executor), now.node_name(target))
+                    : failed_fence_test_text(now, executor, target);
     auto& fence = now.fences.at(target);
     fence.done = true;
     fence.confirmed = when;

@@ -65,11 +65,18 @@ bool promised(const context& c, const json& facts, const std::vector<std::string
         c.to.err(fmt::format("hactl: that is more than this node knows: certify on {}\n", name));
         return false;
     }
+    if (const auto other = text_of(facts, "being_fenced_by"); !other.empty())
+        c.to.err(fmt::format(
+            "WARNING: the last news here is that {0} was to switch this node off. So {0} has most likely gone on "
+            "alone, and knows more. Bring {0} back if you can.\n",
+            other));
     c.to.err(
         "You promise that each node you certify is switched off NOW, stays off until this command reports\n"
         "`certified`, and took part in nothing newer than what this node knows. The fencing devices are asked whether\n"
         "it has power; where none can tell, nothing can check it for you: if it is wrong, packages can run twice and\n"
-        "data be lost. It is logged with your name.\n");
+        "data be lost. It is logged with your name.\n"
+        "A node that has gone on alone starts its packages again at its next boot, until it hears this one. So let it\n"
+        "boot only with working heartbeat links, or without its shared disks and its clients.\n");
     for (const auto& name : names) {
         c.to.err(fmt::format("Type the name of the node that is off ({}): ", name));
         std::string typed;

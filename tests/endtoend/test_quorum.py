@@ -161,6 +161,7 @@ class TwoNodesColdStart(QuorumCase):
         self.lab.wait("node1 says what is wrong with node2",
                       lambda: "node2 is heard and has another history" in str(self.lab.status("node1")["hints"]))
         self.assertEqual(self.lab.node_state("node2", "node1"), "waiting")
+        self.assertIsNone(self.lab.status("node1")["packages"][0]["next"])
         left = self.lab.status("node2")
         self.assertIn("hactl node reset", left["waiting"])
         # Who serves must not be reset by what the one that was left behind says.

@@ -74,6 +74,15 @@ class Fencing(MachinesCase):
         self.until("node1", "hactl status", "2/2 nodes")
         self.on("node2", "test -e /run/same-boot")
 
+    def test_a_node_that_was_fenced_last_warns_before_it_certifies(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "systemctl disable mainstay")
+        self.on("node1", "hactl node fence node2")
+        self.machines.cut_power("node1")
+        self.until("node2", "systemctl start mainstay; hactl status", "certify-down")
+        said = self.refused("node2", "echo no | hactl cluster run --certify-down node1")
+        self.assertIn("node1 was to switch this node off", said)
+
     def test_a_fence_test_with_swapped_bmcs(self):
         self.form_as_the_readme_says()
         self.on("node1", SWAP)

@@ -88,6 +88,21 @@ json proven(const node::node& core, const std::string& package) {
     return out;
 }
 
+// A node is often switched off before it learns that the request was committed. So entries count that are not applied.
+node_id executor_of_own_fence(const node::node& core) {
+    const auto& log = core.log().log();
+    for (auto index = log.last(); index > core.state().applied && log.holds(index); --index.value) {
+        const auto* data = std::get_if<consensus::payload>(&log.at(index).body);
+        const auto item = data != nullptr ? decode<cluster::command>(data->data) : std::nullopt;
+        const auto* request = item ? std::get_if<cluster::fence_request>(&item->body) : nullptr;
+        if (request != nullptr && request->node == core.self()) return request->executor;
+    }
+    const auto fence = core.state().fences.find(core.self());
+    const bool is_open = fence != core.state().fences.end() && !fence->second.done &&
+                         fence->second.request.boot == core.state().nodes.at(core.self()).boot;
+    return is_open ? fence->second.request.executor : node_id{};
+}
+
 }  // namespace
 
 std::string proof_json(const node::node& core, const std::string& package) {
@@ -143,6 +158,7 @@ std::string certify_json(const node::node& core, time_point now) {
         for (const auto& item : set.voters) out["voters"].push_back(state.node_name(item.node));
     }
     out["newest_entry"] = core.history().empty() ? json(nullptr) : json(core.history().back().when.us);
+    if (const auto executor = executor_of_own_fence(core)) out["being_fenced_by"] = state.node_name(executor);
     out["heard"] = json::array();
     for (const auto& [id, item] : core.heard().all())
         if (!core.heard().silent(id, {}, now, core.times().member_timeout))

@@ -497,6 +497,8 @@ private:
         if (out["state"] == "halted" && !state_.halted && is_down_unasked(item)) out["ended_by_failure"] = true;
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
+        // The log has such a node as up, but it takes no entries and so starts nothing.
+        if (next && has_other_history(core_.look(now_), next)) next = {};
         if (next &&
             (cluster::is_unfit(state_, instance, next) || !policy::awaited_resource(state_, instance, next).empty() ||
              !cluster::doubtful_link_of(state_, config, next).empty()))
