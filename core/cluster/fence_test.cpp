@@ -454,8 +454,10 @@ void fail_fence_test_of(state& now, node_id executor, wall_time when) {
     if (!now.nodes.contains(target)) return;
     // The result may stand in the log that was given up. Then the executor may have gone down much later.
     auto text = now.nodes.at(executor).status_by.reason.contains("certified")
-                    ? fmt::format("{} was to switch {} off, and was certified down before the result was known here.",
-                                  now.node_name(executor), now.node_name(target))
+                    ? fmt::format(
+                          "{0} was to switch {1} off, and was certified down before the result was known here. If {1} "
+                          "kept its power then, their addresses or outlets may be swapped.",
+                          now.node_name(executor), now.node_name(target))
                     : failed_fence_test_text(now, executor, target);
     auto& fence = now.fences.at(target);
     fence.done = true;

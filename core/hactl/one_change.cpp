@@ -132,7 +132,7 @@ std::string newest_failure(const json& package) {
                                : text_of(*newest, "node") + ": " + text_of(*newest, "reason");
 }
 
-// A package also counts as running while one of its services starts again.
+// A package also counts as running while one of its parts starts again.
 bool is_up(const json& package) { return text_of(package, "state") == "running" || is_set(package, "awaits_part"); }
 
 // Most likely they need a package of the change.
@@ -208,7 +208,7 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
         if (ran != generations.end() && ran->second == number_of(package, "generation") &&
             is_set(package, "awaits_part")) {
             out += fmt::format(". Package {} is not through with the change yet: see hactl status", instance);
-        } else if (state != "running" && state != "detached" && is_set(package, "switching") &&
+        } else if (!is_up(package) && state != "detached" && is_set(package, "switching") &&
                    !member(package, "disabled_on").empty()) {
             out += !explained.insert(name).second ? ". Package " + instance + " does not run either"
                                                   : fmt::format(

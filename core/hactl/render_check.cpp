@@ -47,10 +47,15 @@ std::vector<std::string> ended_in_maintenance(const json& package) {
     return names;
 }
 
+// The restart of a part in a running package is shown as `starting` too.
+bool starts_as_a_whole(const json& package) {
+    return text_of(package, "state") == "starting" && !is_set(package, "awaits_part");
+}
+
 bool has_package_in_transition(const json& status) {
     const auto& all = member(status, "packages");
     return std::any_of(all.begin(), all.end(), [](const json& package) {
-        return text_of(package, "state") == "starting" || text_of(package, "state") == "halting";
+        return starts_as_a_whole(package) || text_of(package, "state") == "halting";
     });
 }
 
@@ -114,7 +119,7 @@ health health_of(const json& status) {
         if (state == "waiting" && is_set(package, "node_is_away")) continue;
         // During a move, a package that has a node waits for its turn.
         bool is_stuck = state == "waiting" && (!moves || text_of(package, "next").empty());
-        is_stuck = is_stuck || (state == "starting" && !member(package, "not_added").empty());
+        is_stuck = is_stuck || (starts_as_a_whole(package) && !member(package, "not_added").empty());
         bool bad = state == "failed" || state == "lost" || is_stuck || state == "unknown";
         running += state == "running" ? 1 : 0;
         for (const auto& service : ended_in_maintenance(package))

@@ -621,7 +621,8 @@ private:
 
     void end_for_good() {
         units_.restore_locks();
-        if (!units_.trouble().empty()) log_line("error", "a unit has no lock: " + units_.trouble());
+        if (!units_.trouble().empty())
+            log_line("error", "a lock or a permit of a unit could not be written: " + units_.trouble());
         guard_->shut_down();
         stop(0);
     }

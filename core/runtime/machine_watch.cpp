@@ -29,7 +29,6 @@ namespace {
 constexpr int early_looks_max = 20;
 constexpr int early_port_looks = 3;
 
-// In nanoseconds; 0 if there is no such file.
 // This daemon has the key in its memory. The next one needs the file.
 std::string against_key_file(const std::string& file, const std::string& key_in_use) {
     auto key = secret::read_key_file(file);

@@ -522,7 +522,7 @@ private:
         return any ? "" : "its part " + parts.front().first + " is inactive";
     }
 
-    // A part whose condition was never met is meant to be off on this node. One that has run may be missed.
+    // A part whose condition was never met is meant to be off on this node. But clients may need a part that has run.
     std::string skipped_part(unit_manager& systemd, const seen_parts& family, const std::vector<std::string>& parts) {
         std::string doubt;
         for (const auto& [part, now] : family) {
@@ -545,6 +545,10 @@ private:
         auto newest = std::pair{whole.active_since, unit_};
         auto doubt = doubt_about(systemd, unit_, family, parts);
         if (doubt.empty()) doubt = skipped_part(systemd, family, parts);
+        // A doubt must not hide that the unit runs on a standby.
+        auto told = [&](sdk::answer answer) {
+            return doubt.empty() || !runs_here() ? answer : with_doubt(std::move(answer), doubt);
+        };
         for (const auto& [part, now] : family) {
             if (!mainstay::units::has_word(parts, part) || !may_serve(part, now)) continue;
             // This is no failure, because some workers are made to exit after each piece of work.
@@ -553,15 +557,13 @@ private:
             // Such a worker must not excuse the failed checks of the unit's own server.
             if (loops && !stands_for_parts(unit_, whole)) continue;
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
-                return on_its_way(part, now);
+                return told(on_its_way(part, now));
             if (!is_server(systemd, part, now)) continue;
             remember_server(systemd, part, now);
             if (!loops) newest = std::max(newest, std::pair{now.active_since, part});
         }
         const auto before = std::exchange(newest_start_, std::max(newest_start_, newest.first));
-        auto well = running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
-        // A doubt must not hide that the unit runs on a standby.
-        return doubt.empty() || !runs_here() ? well : with_doubt(std::move(well), doubt);
+        return told(running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : ""));
     }
 
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.

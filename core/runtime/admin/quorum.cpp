@@ -88,19 +88,23 @@ json proven(const node::node& core, const std::string& package) {
     return out;
 }
 
-// A node is often switched off before it learns that the request was committed. So entries count that are not applied.
+// The node that was to fence this one, if this machine has booted since and knows no result. A node is often switched
+// off before it learns that the request was committed. So entries that are not applied count too.
 node_id executor_of_own_fence(const node::node& core) {
+    auto if_booted_since = [&core](const cluster::fence_request& request) {
+        return request.boot.machine < core.boot().machine ? request.executor : node_id{};
+    };
     const auto& log = core.log().log();
     for (auto index = log.last(); index > core.state().applied && log.holds(index); --index.value) {
         const auto* data = std::get_if<consensus::payload>(&log.at(index).body);
         const auto item = data != nullptr ? decode<cluster::command>(data->data) : std::nullopt;
         const auto* request = item ? std::get_if<cluster::fence_request>(&item->body) : nullptr;
-        if (request != nullptr && request->node == core.self()) return request->executor;
+        if (request != nullptr && request->node == core.self()) return if_booted_since(*request);
     }
     const auto fence = core.state().fences.find(core.self());
     const bool is_open = fence != core.state().fences.end() && !fence->second.done &&
                          fence->second.request.boot == core.state().nodes.at(core.self()).boot;
-    return is_open ? fence->second.request.executor : node_id{};
+    return is_open ? if_booted_since(fence->second.request) : node_id{};
 }
 
 }  // namespace

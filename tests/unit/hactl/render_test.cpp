@@ -222,6 +222,15 @@ TEST_CASE("the line for monitoring has the cause of a fault in one of the node's
     CHECK_THAT(health_of(status).text, !Catch::Contains("nothing comes"));  // this node can't know that
 }
 
+TEST_CASE("the restart of a part is no move that a waiting package could wait for") {
+    auto status = portal();
+    status["packages"][0]["state"] = "starting";
+    status["packages"].push_back({{"name", "late"}, {"state", "waiting"}, {"next", "node2"}});
+    CHECK(health_of(status).level == health::warning);
+    status["packages"][0]["awaits_part"] = true;
+    CHECK(health_of(status).level == health::critical);
+}
+
 TEST_CASE("a daemon that has just begun calls no link down") {
     auto status = portal();
     status["nodes"][1]["links"][0]["up"] = false;
