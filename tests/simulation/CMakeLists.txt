@@ -21,6 +21,8 @@ else()
   target_compile_definitions(mainstay_mutated PUBLIC MAINSTAY_MUTATED)
   target_link_libraries(mainstay_mutated PUBLIC mainstay_model fmt::fmt)  # base and model have no breakages
   set_target_properties(mainstay_mutated PROPERTIES UNITY_BUILD_MODE GROUP)
+  # GCC 16 wrongly warns of an optional in these large groups. The main build checks the same sources with that warning.
+  target_compile_options(mainstay_mutated PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 add_executable(mainstay-sim-mutations EXCLUDE_FROM_ALL mutations.cpp
   ../scenarios/forecast.cpp ../scenarios/interpreter.cpp)
