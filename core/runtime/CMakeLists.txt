@@ -6,6 +6,7 @@ mainstay_library(runtime
   clock.cpp
   configuration_files.cpp
   daemon.cpp
+  daemon_log.cpp
   file_follower.cpp
   heartbeat_listener.cpp
   host_addresses.cpp
@@ -22,6 +23,7 @@ mainstay_library(runtime
   machine_watch.cpp
   node_reports.cpp
   own_files.cpp
+  own_troubles.cpp
   plugin_catalog.cpp
   plugin_hosts.cpp
   port_watch.cpp
@@ -32,6 +34,7 @@ mainstay_library(runtime
   punctual.cpp
   questions.cpp
   rights.cpp
+  script_setup.cpp
   seal.cpp
   standstill.cpp
   store.cpp

@@ -1,6 +1,3 @@
-#include <utility>
-
-#include "base/controls.hpp"
 #include "runtime/daemon.hpp"
 
 #include <sched.h>
@@ -23,15 +20,13 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "base/text.hpp"
 #include "cluster/staying.hpp"
 #include "guard/reset.hpp"
 #include "guard/reset_note.hpp"
-#include "guard/script_start.hpp"
-#include "machine/host_name.hpp"
 #include "model/node_changes.hpp"
-#include "model/serviceguard/translate.hpp"
 #include "model/timing.hpp"
 #include "node/survey.hpp"
 #include "runtime/admin/server.hpp"
@@ -39,9 +34,11 @@
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
+#include "runtime/daemon_log.hpp"
 #include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
 #include "runtime/machine_watch.hpp"
+#include "runtime/own_troubles.hpp"
 #include "runtime/plugin/user_door.hpp"
 #include "runtime/plugin_hosts.hpp"
 #include "runtime/printed_secrets.hpp"
@@ -49,6 +46,7 @@
 #include "runtime/punctual.hpp"
 #include "runtime/questions.hpp"
 #include "runtime/rights.hpp"
+#include "runtime/script_setup.hpp"
 #include "runtime/silent_part.hpp"
 #include "runtime/standstill.hpp"
 #include "runtime/store.hpp"
@@ -60,18 +58,6 @@ namespace mainstay::runtime {
 namespace asio = boost::asio;
 
 namespace {
-
-// One line per event on standard error; the guard writes it to the daemon's log.
-void log_line(const std::string& severity, const std::string& text) {
-    auto now = wall_now().us;
-    auto seconds = static_cast<std::time_t>(now / 1'000'000);
-    std::tm parts{};
-    localtime_r(&seconds, &parts);
-    char stamp[40];
-    auto size = std::strftime(stamp, sizeof stamp, "%Y-%m-%d %H:%M:%S", &parts);
-    std::fprintf(stderr, "%.*s.%03d %s: %s\n", static_cast<int>(size), stamp, static_cast<int>(now / 1000 % 1000),
-                 severity.c_str(), without_controls(text).c_str());
-}
 
 result<std::string> read_file(const std::string& path) {
     std::ifstream in(path, std::ios::binary);
@@ -153,48 +139,9 @@ public:
         validations_->begin(scripts, left_out, std::move(done));
     }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
-        auto all = machine_->boot_troubles();
-        if (!machine_->fencing_trouble().empty()) all.push_back(machine_->fencing_trouble());
-        if (machine_->is_service_disabled())
-            all.emplace_back(
-                "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "
-                "masked, unmask it first");
-        const auto& cluster = node_->state().config.cluster;
-        const auto* own = is_virtual_ ? node_named(cluster, options_.node) : nullptr;
-        if (own != nullptr && !own->watchdog_device.empty() && fence_levels(cluster, own->name).empty())
-            all.emplace_back(
-                "this node is a virtual machine, and only its watchdog proves its death. If the machine is paused, the "
-                "watchdog stops too, and packages may run twice: add a fencing device");
-        if (store_->look().has_lost_room)
-            all.push_back("the store was written again, and could not reserve its space: free some space in " +
-                          options_.state_dir + ", then run systemctl reload mainstay");
-        if (!files_.trouble().empty())
-            all.push_back("the files of this node are not what is in force: " + files_.trouble());
-        if (!units_.trouble().empty())
-            all.push_back("this node can't lock or unlock the unit of a package: " + units_.trouble());
-        return all;
+        return troubles_of_machine(own_parts(), is_virtual_);
     }
-    [[nodiscard]] std::string restart_trouble() const override {
-        // This daemon may have started under a wrong name, which somebody has corrected since.
-        const auto own = node_->state().nodes.find(node_->self());
-        const auto& right = own == node_->state().nodes.end() ? options_.node : own->second.name;
-        if (auto name = machine::host_name(); options_.named_after_host && name != right)
-            return "the host name has changed to " + name +
-                   ", so this node could not come back after a restart of its "
-                   "service: hostnamectl set-hostname " +
-                   right;
-        if (auto trouble = machine_->plugin_or_store_trouble(); !trouble.empty()) return trouble;
-        const auto lost = store_->look().lost;
-        if (lost.empty()) return machine_->key_trouble();
-        const auto& sets = node_->log().active();
-        const bool votes_alone =
-            !sets.empty() && sets.back().set.voters.size() == 1 && node_->log().is_voter(node_->self());
-        return "the store in " + options_.state_dir + " was removed or overwritten, and can't be written again (" +
-               lost + "). No new daemon could go on here" +
-               ". Make that directory writable, and free some space; the daemon tries again every 5 s" +
-               (votes_alone ? ". Do NOT reboot yet: this node has the only vote, and the cluster would end with it"
-                            : "");
-    }
+    [[nodiscard]] std::string restart_trouble() const override { return trouble_of_restart(own_parts()); }
     [[nodiscard]] std::string key_warning() const override {
         auto unfinished = unfinished_key_change(options_.config_dir);
         return unfinished.empty() ? outdated_key(node_->history(), key_in_use(), wall_now()) : unfinished;
@@ -209,6 +156,8 @@ public:
     }
 
 private:
+    [[nodiscard]] daemon_parts own_parts() const { return {options_, *node_, *machine_, *store_, files_, units_}; }
+
     result<void> prepare() {
         if (sodium_init() < 0) return fail("libsodium does not start");
         if (options_.guard_fd < 0) return fail("mainstayd is started by mainstay-guard, which gives it --guard-fd");
@@ -240,10 +189,8 @@ private:
         return {};
     }
 
-    [[nodiscard]] std::string admin_socket() const { return options_.run_dir + "/admin.sock"; }
-
     result<void> open_admin_socket() {
-        auto admin = admin_server::open(loop_, admin_socket(), *this);
+        auto admin = admin_server::open(loop_, options_.admin_socket(), *this);
         if (!admin) return std::unexpected(admin.error());
         admin_ = std::move(*admin);
         admin_->start_doors_with([this] {
@@ -394,11 +341,11 @@ private:
 
     // Somebody may have emptied /run: administrators and control scripts would ask in vain for ever.
     void keep_admin_socket() {
-        if (::access(admin_socket().c_str(), F_OK) == 0 || errno != ENOENT) return;
+        if (::access(options_.admin_socket().c_str(), F_OK) == 0 || errno != ENOENT) return;
         (void)::mkdir(options_.run_dir.c_str(), 0711);  // as the guard makes it
         admin_.reset();
         if (auto opened = open_admin_socket(); !opened) return log_line("error", opened.error().message);
-        log_line("warning", admin_socket() + " was gone, and is there again");
+        log_line("warning", options_.admin_socket() + " was gone, and is there again");
     }
 
     void watch_guard() {
@@ -488,7 +435,10 @@ private:
         surveys_ = std::make_unique<program_surveys>(
             loop_, options_.node, first, feeds,
             [this](const auto& questions, auto done) { return machine_->look_for_move(questions, std::move(done)); });
-        auto run = [this](node::run_process item) { run_validation(std::move(item)); };
+        auto run = [this](node::run_process item) {
+            guard_->run(as_validation(std::move(item), options_));
+            flush_guard();
+        };
         script_validations::edge around{options_.node, feeds, run, [this] { return new_host_request(); }};
         validations_ = std::make_unique<script_validations>(loop_, first, std::move(around));
     }
@@ -514,16 +464,6 @@ private:
             flush_guard();
         };
         machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
-    }
-
-    // It belongs to no package that runs here: its lease does not end it, and nobody takes it for a part of one.
-    void run_validation(node::run_process item) {
-        // Another node chooses the package's name, so that name must not choose the file.
-        item.log_file = options_.log_dir + "/validate.log";
-        item.environment.emplace_back("SG_SCRIPT_LOG_FILE", item.log_file);
-        item.package.clear();
-        run_script(std::move(item));
-        flush_guard();
     }
 
     void start_node() {
@@ -671,30 +611,7 @@ private:
     void act(node::send item) { links_->send(std::move(item)); }
     void act(node::publish_beat item) { links_->publish(std::move(item)); }
     void act(node::store item) { store_->write(std::move(item)); }
-    [[nodiscard]] std::string log_of(const std::string& package) const {
-        return options_.log_dir + "/" + cluster::package_of(package) + ".log";
-    }
-    void act(node::run_process item) {
-        if (item.log_file.empty()) item.log_file = log_of(item.package);
-        // Serviceguard's scripts write to it themselves; where logs are is not known further in.
-        for (auto& [name, value] : item.environment)
-            if (name == "SG_SCRIPT_LOG_FILE") value = log_for_scripts(item.log_file);
-        run_script(std::move(item));
-    }
-    // A script opens this path again and again, as root. Anywhere else, the script itself may mount a user's file
-    // system over it, with a link in the place of the log. So it writes through the guard there.
-    [[nodiscard]] std::string log_for_scripts(const std::string& file) const {
-        bool is_ours = file.starts_with(options_.log_dir + '/') ||
-                       file.starts_with(std::string(serviceguard::conf_directory) + '/');
-        return is_ours && !file.contains("/../") ? file : "/dev/stderr";
-    }
-    // A script sources SG_UTILS, so another node must not choose it for a validation.
-    void run_script(node::run_process item) {
-        std::erase_if(item.environment, [](const auto& each) { return each.first == "SG_UTILS"; });
-        for (auto& each : guard::serviceguard_environment()) item.environment.push_back(std::move(each));
-        item.environment.emplace_back("MAINSTAY_SOCKET", admin_socket());  // for hactl, cmrunserv and the others
-        guard_->run(item);
-    }
+    void act(node::run_process item) { guard_->run(as_part_of_package(std::move(item), options_)); }
     void act(const node::kill_process& item) { guard_->kill(item); }
     void act(const node::clear_package& item) {
         guard_->clear(item);
@@ -705,7 +622,7 @@ private:
         units_.kill_servers(item.until);
     }
     void act(node::write_log item) {
-        if (item.log_file.empty()) item.log_file = log_of(item.package);
+        if (item.log_file.empty()) item.log_file = log_of_package(options_, item.package);
         guard_->write_log(item);
     }
     void act(const node::call_plugin& item) {

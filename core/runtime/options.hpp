@@ -19,6 +19,8 @@ struct options {
     // The same settings as the guard's. If the guard dies, the daemon resets the node itself (D9).
     std::string reset_command;
     bool allow_reboot = false;
+
+    [[nodiscard]] std::string admin_socket() const { return run_dir + "/admin.sock"; }
 };
 
 }  // namespace mainstay::runtime

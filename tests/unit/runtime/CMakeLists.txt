@@ -13,6 +13,7 @@ add_executable(test_runtime
   printed_secrets_test.cpp
   program_surveys_test.cpp
   script_calls_test.cpp
+  script_setup_test.cpp
   seal_test.cpp
   standstill_test.cpp
   stray_parts_test.cpp

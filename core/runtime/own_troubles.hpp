@@ -1,0 +1,34 @@
+// What is wrong with this machine, in the words of the status. Only this node knows these things.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "runtime/options.hpp"
+
+namespace mainstay::node {
+class node;
+}
+
+namespace mainstay::runtime {
+
+class file_follower;
+class machine_watch;
+class store;
+class unit_keeper;
+
+// The parts of the daemon that may know of a trouble.
+struct daemon_parts {
+    const options& places;
+    const node::node& core;
+    const machine_watch& machine;
+    const store& stored;
+    const file_follower& files;
+    const unit_keeper& units;
+};
+
+[[nodiscard]] std::vector<std::string> troubles_of_machine(const daemon_parts& own, bool is_virtual);
+// Why no new daemon could go on here; or empty.
+[[nodiscard]] std::string trouble_of_restart(const daemon_parts& own);
+
+}  // namespace mainstay::runtime
