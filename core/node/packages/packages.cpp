@@ -7,6 +7,7 @@
 #include "base/mutation.hpp"
 #include "cluster/dependents.hpp"
 #include "cluster/plan_id.hpp"
+#include "cluster/staying.hpp"
 #include "model/address.hpp"
 #include "model/events.hpp"
 #include "model/relocatable_addresses.hpp"
@@ -341,7 +342,9 @@ void packages::follow_log(turn& now, const std::string& name, const cluster::pac
             runners_.erase(found);
             here = false;
         } else {
-            return found->second.halt(now.out, item.phase_by.reason, reason_of_halt(now.state, item));
+            // The old failure must not stand in the package's log as if it were the result of this try.
+            const auto why = cluster::has_failed_to_halt(item) ? "once more" : item.phase_by.reason;
+            return found->second.halt(now.out, why, reason_of_halt(now.state, item));
         }
     }
     bool unsaid = here && item.phase == package_phase::starting && found->second.phase() == runner_phase::running;
