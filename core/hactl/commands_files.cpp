@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/switching_words.hpp"
 #include "hactl/fields.hpp"
 #include "hactl/one_change.hpp"
 #include "hactl/own_machine.hpp"
@@ -64,16 +65,31 @@ std::string effect_on_others(const context& c, const package_config& package) {
     return warning + ": hactl package enable " + package.name + " --plan shows which";
 }
 
+bool is_off_as_new(const json& instance) {
+    return !is_set(instance, "switching") &&
+           text_of(member(instance, "switching_by"), "reason") == new_in_running_cluster;
+}
+
+// Says who has halted or disabled the new package, or is empty.
+std::string order_against(const context& c, const std::string& name) {
+    for (const auto& instance : instances_of(c, name))
+        if (const auto& by = member(instance, "switching_by");
+            !is_set(instance, "switching") && !is_off_as_new(instance))
+            return '"' + text_of(by, "reason") + "\" by " + text_of(by, "by");
+    return {};
+}
+
 // In a cluster that runs, a new package is off until somebody names it.
 reply<std::string> switch_on(const context& c, const package_config& package) {
     auto head = "package " + package.name;
     if (!package.auto_run) return head + " is added. It has auto_run no: hactl package start " + package.name;
     if (package.type == package_config::kind::system_multi_node) return head + " is added, and starts on every node";
-    json asks{{"package", package.name}};
-    auto started = perform(c, "package.start", asks);
-    auto enabled = started ? perform(c, "package.enable", asks) : started;
-    if (!enabled) {
-        auto error = enabled.error();
+    // The start of a former package of the same file may have taken minutes.
+    if (auto order = order_against(c, package.name); !order.empty())
+        return refusal(head + " is added, but not started, because of " + order);
+    auto started = perform(c, "package.start", {{"package", package.name}});
+    if (!started) {
+        auto error = started.error();
         // A start that waits is active, so its package can't be changed yet.
         const auto halt = "hactl package halt " + package.name + " ends that wait. Then ";
         const bool waits = error.message.contains("its start waits");
@@ -82,7 +98,15 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
                         " --all-nodes lets it try again" + effect_on_others(c, package);
         return std::unexpected(error);
     }
+    if (auto enabled = perform(c, "package.enable", {{"package", package.name}, {"if_new", true}}); !enabled) {
+        auto error = enabled.error();
+        error.message = head + " is added and was started, but not enabled: " + error.message +
+                        ". hactl status shows whether it runs; hactl package enable " + package.name +
+                        " turns its switching on" + effect_on_others(c, package);
+        return std::unexpected(error);
+    }
     auto text = text_of(*started, "text");
+    if (!is_set(*started, "changed", true)) return text + "; its switching was off, and is on now";
     if (auto at = text.find("; its switching is off"); at != std::string::npos)
         text.erase(at, text.find("; but ", at) - at);
     return text;
@@ -91,8 +115,7 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
 // An add that was interrupted, or whose start was refused, has left the package switched off.
 bool was_never_switched_on(const context& c, const std::string& name) {
     const auto instances = instances_of(c, name);
-    return !instances.empty() && !is_set(instances.front(), "switching") &&
-           text_of(member(instances.front(), "switching_by"), "reason").starts_with("added to");
+    return !instances.empty() && is_off_as_new(instances.front());
 }
 
 // cluster.apply says that a new package does not start by itself. This command starts it.

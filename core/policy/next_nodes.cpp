@@ -153,11 +153,17 @@ std::string halted_by(const cluster::command_body& asked) {
     return halt != nullptr ? halt->package : "";
 }
 
+// Empty if the command enables no package.
+std::string enabled_by(const cluster::command_body& asked) {
+    if (const auto* first = std::get_if<cluster::package_first_enable>(&asked)) return first->package;
+    const auto* flag = std::get_if<cluster::package_switching>(&asked);
+    return flag != nullptr && flag->enabled ? flag->package : "";
+}
+
 // These may set off a failback, or start a package that takes others along.
 bool may_move_others(const cluster::command_body& asked) {
-    if (!halted_by(asked).empty()) return true;
-    const auto* flag = std::get_if<cluster::package_switching>(&asked);
-    return (flag != nullptr && flag->enabled) || std::holds_alternative<cluster::package_pin>(asked) ||
+    return !halted_by(asked).empty() || !enabled_by(asked).empty() ||
+           std::holds_alternative<cluster::package_pin>(asked) ||
            std::holds_alternative<cluster::package_start_asked>(asked);
 }
 
@@ -224,9 +230,7 @@ std::string against_moving(const cluster::state& state, const cluster::package_m
 // makes a second copy.
 std::string against_second_copy(const cluster::state& state, const cluster::command_body& asked) {
     const auto* start = std::get_if<cluster::package_start_asked>(&asked);
-    const auto* flag = std::get_if<cluster::package_switching>(&asked);
-    if (start == nullptr && (flag == nullptr || !flag->enabled)) return {};
-    auto found = state.packages.find(start != nullptr ? start->package : flag->package);
+    auto found = state.packages.find(start != nullptr ? start->package : enabled_by(asked));
     if (found == state.packages.end() || found->second.active()) return {};
     for (const auto& [id, node] : state.nodes) {
         auto alarm = state.alarms.find(found->first + ' ' + cluster::stray_event + ' ' + node.name);

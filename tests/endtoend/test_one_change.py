@@ -99,6 +99,29 @@ class OneChange(MainstayCase):
         self.hactl("node1", "cluster", "apply")
         self.assertIn("zapp runs on", self.hactl("node1", "package", "add", f"{PACKAGES}/z.conf"))
         self.assertTrue(self.lab.package("zapp")["switching"])
+        # As after an add that was interrupted during the start.
+        self.lab.write("node1", f"{PACKAGES}/zcut.conf", MAIL.replace("mail", "zcut"))
+        self.hactl("node1", "cluster", "apply")
+        self.hactl("node1", "package", "start", "zcut")
+        self.assertIn("is on now", self.hactl("node1", "package", "add", f"{PACKAGES}/zcut.conf"))
+
+    def an_add_does_not_undo_a_disable(self):
+        head = "package_name {0}\nnode_name node1\nservice_name {0}\nservice_cmd /bin/sleep 1000\n"
+        self.lab.write("node1", "/var/two.conf", head.format("slow") + "service_ready_cmd /usr/bin/test -e /var/ready\n" +
+                       head.format("zlate"))
+        script = """$0 package add /var/two.conf & add=$!
+            until $0 status | grep -q '^slow  *starting'; do sleep 0.1; done
+            $0 package disable slow --reason 'no data yet'; $0 package disable zlate; touch /var/ready; wait $add"""
+        done = self.lab.run("node1", "sh", "-c", script, program("hactl"), check=False, limit_s=60)
+        said = " ".join(done.stderr.split())
+        self.assertEqual(done.returncode, 1, said)
+        self.assertRegex(said, "slow is added and was started, but not enabled: .*no data yet")
+        self.assertIn("zlate is added, but not started", said)
+        self.assertEqual([(self.lab.package(name)["state"], self.lab.package(name)["switching"])
+                          for name in ("slow", "zlate")], [("running", False), ("halted", False)])
+        self.hactl("node1", "package", "halt", "slow")
+        for name in ("slow", "zlate"):
+            self.hactl("node1", "package", "remove", name)
 
     def a_service_that_ends_at_once_fails_the_add(self):
         self.lab.write("node1", "/var/brief.conf", "package_name brief\nnode_name node1\npriority 77\n"
@@ -327,6 +350,7 @@ class OneChange(MainstayCase):
         self.apply_takes_nothing_back()
         self.a_file_of_a_user_does_not_become_roots()
         self.an_add_is_finished_by_the_next()
+        self.an_add_does_not_undo_a_disable()
         self.report()
         self.output()
         self.changes_while_a_node_is_off()

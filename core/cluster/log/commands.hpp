@@ -294,6 +294,13 @@ struct package_switching {  // hactl package enable|disable P [--node N]
     MAINSTAY_FIELDS(package, node, enabled)
 };
 
+// The last step of hactl package add. It is refused if somebody has halted or disabled the new package meanwhile.
+struct package_first_enable {
+    MAINSTAY_AWAITED_COMMAND(package_first_enable, first_feature_level)
+    std::string package;
+    MAINSTAY_FIELDS(package)
+};
+
 struct package_disable {  // hactl package disable P [--node N] --reason R
     MAINSTAY_AWAITED_COMMAND(package_disable, first_feature_level)
     std::string package;
@@ -536,7 +543,7 @@ using command_body =
                  proof_broken, fence_node, package_move_given_up, resource_set, subnet_seen, package_maintenance,
                  service_down, planned, package_halt_asked_on, node_detach, node_attach, detachment_report,
                  certify_detached, package_pin, partial_start_asked, partial_halt_asked, restarts_reset, links_reached,
-                 links_back, parts_look, package_disable>;
+                 links_back, parts_look, package_disable, package_first_enable>;
 
 // `origin` and `serial` name a submission: the same one never counts twice, however often it is
 // sent (a node's serials grow within one life; decisions of the leader itself have none).

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/switching_words.hpp"
 #include "cluster/change_refusals.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/failed_starts.hpp"
@@ -147,7 +148,7 @@ void add_instances(fold& at, const package_config& package, const std::vector<st
         auto& fresh = added[name];
         fresh.generation = at.state.generation_floor;
         fresh.switching = always || (sibling != nullptr ? sibling->switching : package.auto_run && at.founding);
-        auto reason = !package.auto_run ? "auto_run no" : at.founding ? "auto_run yes" : "added to a cluster that runs";
+        auto reason = !package.auto_run ? "auto_run no" : at.founding ? "auto_run yes" : new_in_running_cluster;
         fresh.switching_by = sibling != nullptr ? sibling->switching_by : at.by(reason);
         fresh.phase_by = at.by("configured");
     }

@@ -1,6 +1,7 @@
 // What an administrator asks of a package: start, halt, move, enable, disable.
 #include <algorithm>
 
+#include "base/switching_words.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
@@ -598,6 +599,26 @@ verdict done(const waiting& now, const package_switching& asked) {
     if (off.empty()) return verdict::done("done");
     return verdict::done("switching of package " + asked.package + " is on, but it is still off on " + off +
                          ": hactl package enable " + asked.package + " NODE, or --all-nodes");
+}
+
+// ---- package_first_enable -----------------------------------------------------------------------
+
+void apply(fold& at, const package_first_enable& body) {
+    for (const auto& name : at.instances(body.package)) {
+        const auto& item = at.state.packages[name];
+        if (!item.switching && item.switching_by.reason != new_in_running_cluster)
+            return at.refuse("its switching stays off, because of \"" + item.switching_by.reason + "\" by " +
+                             item.switching_by.actor);
+    }
+    if (at.outcome.accepted) apply(at, package_switching{body.package, "", true});
+}
+
+void describe(story& told, const package_first_enable& body) {
+    told.say("package_switching", "package enable " + told.package_on(body.package, "") + ", as part of package add");
+}
+
+verdict done(const waiting& now, const package_first_enable& asked) {
+    return done(now, package_switching{asked.package, "", true});
 }
 
 // ---- package_disable ----------------------------------------------------------------------------

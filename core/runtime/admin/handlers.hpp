@@ -34,6 +34,7 @@ void ask_node(admin_request& r, node::admin_body body, const json& more, const j
 void package_start(admin_request& r);
 void package_halt(admin_request& r);
 void package_move(admin_request& r);
+void package_enable(admin_request& r);
 void package_disable(admin_request& r);
 void package_maintenance(admin_request& r);
 void node_run(admin_request& r);

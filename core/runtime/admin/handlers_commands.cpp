@@ -117,6 +117,12 @@ void package_move(admin_request& r) {
                 });
 }
 
+void package_enable(admin_request& r) {
+    if (!r.is_true("if_new")) return submit(r, cluster::package_switching{r.package_name(), r.node_name(), true});
+    if (!r.node_name().empty()) return r.error(bad_params, "if_new is for all nodes", {{"expected", "no node"}});
+    submit(r, cluster::package_first_enable{r.package_name()});
+}
+
 void package_disable(admin_request& r) {
     if (r.text("reason").empty()) return submit(r, cluster::package_switching{r.package_name(), r.node_name(), false});
     submit(r, cluster::package_disable{r.package_name(), r.node_name(), r.text("reason")});
