@@ -25,10 +25,13 @@ class OneChange(MainstayCase):
 
     def files_follow(self, *nodes):
         for node in nodes or self.lab.names:
+            said = [""]
+
             def same():
                 done = self.lab.hactl(node, "cluster", "check", check=False)
+                said[0] = done.stdout + done.stderr
                 return done.returncode == 0 and "would change" not in done.stdout and not done.stderr.count("without")
-            self.lab.wait(f"the files of {node} are in force", same)
+            self.lab.wait(lambda: f"the files of {node} are in force: {said[0]}", same)
 
     def add_and_change(self):
         self.lab.write("node1", "/var/mail.conf", MAIL)
@@ -100,15 +103,15 @@ class OneChange(MainstayCase):
         self.assertIn("zapp runs on", self.hactl("node1", "package", "add", f"{PACKAGES}/z.conf"))
         self.assertTrue(self.lab.package("zapp")["switching"])
         # As after an add that was interrupted during the start.
-        self.lab.write("node1", f"{PACKAGES}/zcut.conf", MAIL.replace("mail", "zcut"))
+        self.lab.write("node1", f"{PACKAGES}/zrest.conf", MAIL.replace("mail", "zrest"))
         self.hactl("node1", "cluster", "apply")
-        self.hactl("node1", "package", "start", "zcut")
-        self.assertIn("is on now", self.hactl("node1", "package", "add", f"{PACKAGES}/zcut.conf"))
+        self.hactl("node1", "package", "start", "zrest")
+        self.assertIn("is on now", self.hactl("node1", "package", "add", f"{PACKAGES}/zrest.conf"))
 
     def an_add_does_not_undo_a_disable(self):
         head = "package_name {0}\nnode_name node1\nservice_name {0}\nservice_cmd /bin/sleep 1000\n"
-        self.lab.write("node1", "/var/two.conf", head.format("slow") + "service_ready_cmd /usr/bin/test -e /var/ready\n" +
-                       head.format("zlate"))
+        waits = "service_ready_cmd /usr/bin/test -e /var/ready\n"
+        self.lab.write("node1", "/var/two.conf", head.format("slow") + waits + head.format("zlate"))
         script = """$0 package add /var/two.conf & add=$!
             until $0 status | grep -q '^slow  *starting'; do sleep 0.1; done
             $0 package disable slow --reason 'no data yet'; $0 package disable zlate; touch /var/ready; wait $add"""

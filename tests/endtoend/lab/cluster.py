@@ -212,7 +212,7 @@ class Cluster(Lab):
         return "\n".join(rows)
 
     def wait(self, what, predicate, limit_s=60):
-        return wait(lambda: f"{what}\n{self.story()}", predicate, limit_s)
+        return wait(lambda: f"{what() if callable(what) else what}\n{self.story()}", predicate, limit_s)
 
     def wait_running(self, package, node=None, limit_s=60):
         """Until the package runs (on `node`, or on one of those in a list); gives the node."""
