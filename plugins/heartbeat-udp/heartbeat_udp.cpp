@@ -173,11 +173,12 @@ private:
     std::int64_t look_at_interface(std::int64_t now) {
         if (finding_.valid() && finding_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
             carrier_ = finding_.get().value_or(carrier_);
+        if (!carrier_.name.empty()) last_interface_ = carrier_.name;
         bool known = socket_ && udp::look_again(socket_.get(), carrier_);
         if (!known && !carrier_.name.empty()) next_check_ = std::min(next_check_, checked_ + check_in_doubt_us);
         if (now >= next_check_ && !finding_.valid()) {
-            finding_ = std::async(std::launch::async, [own = peers_[own_].address] {
-                auto found = udp::find_interface(own);
+            finding_ = std::async(std::launch::async, [own = peers_[own_].address, former = last_interface_] {
+                auto found = udp::find_interface(own, former);
                 if (found) udp::tune_neighbours(found->name, own.ss_family);
                 return found;
             });
@@ -290,12 +291,14 @@ private:
         // A full queue says nothing about the link, and a neighbour that does not answer is the
         // peer's matter.
         if (errno == EAGAIN || errno == ENOBUFS || errno == EHOSTUNREACH) return false;
-        to.last_error = errno;
+        const int error = errno;
+        if (follows_from_lost_carrier(error)) return false;
+        to.last_error = error;
         // The interface that the socket was bound to has been replaced, or the address is gone.
         // EINVAL also comes from a blackhole route to one peer, and that must not close the socket for all.
-        bool address_gone = errno == EADDRNOTAVAIL || (errno == EINVAL && carrier_.name.empty());
-        if (errno == ENODEV || errno == ENXIO || address_gone) {
-            problem_ = "can't send: " + kit::error_text(errno);
+        bool address_gone = error == EADDRNOTAVAIL || (error == EINVAL && carrier_.name.empty());
+        if (error == ENODEV || error == ENXIO || address_gone) {
+            problem_ = "can't send: " + kit::error_text(error);
             host_.log(sdk::severity::warning, problem_);
             socket_.reset();
             retry_at_ = now + back_off_;
@@ -303,8 +306,16 @@ private:
         return false;
     }
 
+    // A peer that dies takes the carrier of a direct cable with it. A network manager then removes our address and its
+    // route. If that counted as our own fault, this node would never fence the peer.
+    [[nodiscard]] bool follows_from_lost_carrier(int error) const {
+        return is_point_to_point() && (error == ENETUNREACH || error == EADDRNOTAVAIL || error == EINVAL) &&
+               udp::lacks_carrier(socket_.get(), last_interface_);
+    }
+
     // What is wrong on this node, empty = nothing.
     [[nodiscard]] std::string fault() const {
+        if (is_point_to_point() && carrier_.gone_with_carrier) return {};
         if (!socket_) return problem_.empty() ? "not open" : problem_;
         if (carrier_.name.empty()) return "this node does not have its heartbeat address " + own_text_;
         if (!carrier_.up) return "interface " + carrier_.name + " is set down";
@@ -328,6 +339,7 @@ private:
     std::string problem_;
     std::uint32_t sender_ = sdk::all_peers;  // of the newest datagram
     udp::interface_state carrier_{"?", true, true};
+    std::string last_interface_;  // it has the own address, or had it last
     std::int64_t back_off_ = first_back_off_us;
     std::int64_t retry_at_ = 0;
     std::int64_t checked_ = 0;

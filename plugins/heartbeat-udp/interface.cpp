@@ -8,16 +8,28 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
 
 #include <cstring>
 #include <fstream>
 #include <memory>
 #include <vector>
 
+#include "common/unique_fd.hpp"
+
 namespace mainstay::heartbeat_udp {
 
 namespace {
+
+// An address may have a label: eth0:1.
+std::string device_of(const std::string& interface) { return interface.substr(0, interface.find(':')); }
+
+std::optional<unsigned> flags_of(int socket, const std::string& name) {
+    ifreq asked{};
+    if (name.empty() || name.size() >= sizeof asked.ifr_name) return std::nullopt;
+    std::memcpy(asked.ifr_name, name.c_str(), name.size() + 1);
+    if (::ioctl(socket, SIOCGIFFLAGS, &asked) != 0) return std::nullopt;
+    return static_cast<unsigned short>(asked.ifr_flags);
+}
 
 // An interface that is "dormant" (it waits for 802.1X, or was set so) does not count as running, and may carry traffic:
 // then the driver has the last word.
@@ -58,29 +70,25 @@ bool parse_address(const std::string& text, std::uint16_t port, sockaddr_storage
     return address.ss_family == AF_INET || address.ss_family == AF_INET6;
 }
 
-std::optional<interface_state> find_interface(const sockaddr_storage& address) {
+std::optional<interface_state> find_interface(const sockaddr_storage& address, const std::string& former) {
     ifaddrs* list = nullptr;
     if (::getifaddrs(&list) != 0) return std::nullopt;
     const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+    const kit::unique_fd socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     for (const auto* entry = list; entry != nullptr; entry = entry->ifa_next) {
         if (entry->ifa_addr == nullptr || entry->ifa_addr->sa_family != address.ss_family) continue;
         sockaddr_storage candidate{};
         std::memcpy(&candidate, entry->ifa_addr,
                     address.ss_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
         if (!same_host(candidate, address)) continue;
-        const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-        interface_state found{entry->ifa_name, (entry->ifa_flags & IFF_UP) != 0,
-                              has_carrier(socket, entry->ifa_name, entry->ifa_flags)};
-        if (socket >= 0) ::close(socket);
-        return found;
+        return interface_state{entry->ifa_name, (entry->ifa_flags & IFF_UP) != 0,
+                               has_carrier(socket.get(), entry->ifa_name, entry->ifa_flags)};
     }
-    return interface_state{};
+    return interface_state{.gone_with_carrier =
+                               lacks_carrier(socket.get(), former) && !has_carrier(socket.get(), device_of(former), 0)};
 }
 
 namespace {
-
-// An address may have a label: eth0:1.
-std::string device_of(const std::string& interface) { return interface.substr(0, interface.find(':')); }
 
 // With arp_filter an interface answers only if the way back leads through it. That may not hold in a shared subnet.
 bool has_subnets_to_itself(const std::string& device) {
@@ -115,13 +123,16 @@ void tune_neighbours(const std::string& interface, int family) {
         std::ofstream(filter) << "1\n";
 }
 
+bool lacks_carrier(int socket, const std::string& interface) {
+    const auto flags = flags_of(socket, device_of(interface));
+    return flags && (*flags & (IFF_UP | IFF_RUNNING)) == IFF_UP;
+}
+
 bool look_again(int socket, interface_state& known) {
-    ifreq asked{};
-    if (known.name.empty() || known.name.size() >= sizeof asked.ifr_name) return false;
-    std::memcpy(asked.ifr_name, known.name.c_str(), known.name.size() + 1);
-    if (::ioctl(socket, SIOCGIFFLAGS, &asked) != 0) return false;
-    known.up = (asked.ifr_flags & IFF_UP) != 0;
-    bool running = (asked.ifr_flags & IFF_RUNNING) != 0;
+    const auto flags = flags_of(socket, known.name);
+    if (!flags) return false;
+    known.up = (*flags & IFF_UP) != 0;
+    bool running = (*flags & IFF_RUNNING) != 0;
     known.carrier = known.carrier || running;
     return running == known.carrier;
 }

@@ -14,11 +14,13 @@ struct interface_state {
     std::string name;  // empty: no interface has the address
     bool up = false;
     bool carrier = false;
+    bool gone_with_carrier = false;  // the interface that had the address last is up, and has no carrier
 };
 
 // May wait for the kernel's lock of all networks, which any user can keep busy. Not for the heartbeat thread.
 // Returns nothing if the kernel could not be asked, for lack of files or memory. That says nothing about the link.
-[[nodiscard]] std::optional<interface_state> find_interface(const sockaddr_storage& address);
+// `former` is the interface that had the address last, or empty.
+[[nodiscard]] std::optional<interface_state> find_interface(const sockaddr_storage& address, const std::string& former);
 // Switches two habits of Linux off for the interface, where the kernel allows it.
 // When the carrier is lost, Linux forgets the hardware addresses of the peers. It asks for them only once a second, so
 // the node would be silent for up to 1 s longer.
@@ -26,6 +28,8 @@ struct interface_state {
 void tune_neighbours(const std::string& interface, int family);
 // A cheap check for every beat; it never waits. Returns false if find_interface() is needed to learn more.
 [[nodiscard]] bool look_again(int socket, interface_state& known);
+// The interface is up, and does not run. This never waits either.
+[[nodiscard]] bool lacks_carrier(int socket, const std::string& interface);
 
 // Compares family and address, not ports.
 [[nodiscard]] bool same_host(const sockaddr_storage& a, const sockaddr_storage& b);

@@ -61,6 +61,20 @@ class BadNetwork(MachinesCase):
         self.runs_on("node1")
         self.assertEqual(self.on("node1", "cat /run/nginx.pid"), server)
 
+    def test_a_dead_peer_is_fenced_although_networkd_removes_the_address_of_the_direct_cable(self):
+        self.form_as_the_readme_says(networks=2)
+        self.machines.write("node2", "/etc/systemd/network/cable.network",
+                            "[Match]\nName=eth1\n[Network]\nAddress=10.77.1.2/24\n")
+        self.on("node2", "ip address flush dev eth1; systemctl start systemd-networkd")
+        self.until("node2", "ip address show eth1", "10.77.1.2")
+        self.on("node1", "sed -i 's/heartbeat_ip 10.77.0/stationary_ip 10.77.0/' /etc/mainstay/cluster.conf")
+        self.until("node1", "hactl cluster apply && echo applied", "applied")
+        self.until("node2", "ss -Hnua sport 405 | grep -q 10.77.0.2 || echo closed", "closed")
+        self.machines.cut_power("node1")
+        sh("ip", "-n", self.machines.hub, "link", "set", "node2-eth1", "down")
+        self.runs_on("node2")
+        self.assertNotIn("10.77.1.2", self.on("node2", "ip address show eth1"))
+
     def test_the_node_in_the_middle_is_not_taken_away(self):
         self.form_of_three()
         self.on("node3", "ip route add blackhole 10.77.0.1")

@@ -117,6 +117,52 @@ TEST_CASE("heartbeat-udp: knows local faults and mends itself") {
     });
 }
 
+// systemd-networkd and NetworkManager remove the addresses of an interface that has lost its carrier.
+TEST_CASE("heartbeat-udp: on a direct cable, an address that goes with the carrier is no local fault") {
+    using pair = std::pair<std::string, std::string>;
+    const auto [own, peer] = GENERATE(pair{"10.99.0.1", "10.99.0.2"}, pair{"fd00:99::1", "fd00:99::2"});
+    const auto address = own + (own.contains(':') ? "/64 dev ring0 nodad" : "/24 dev ring0");
+    const test::net_namespace one;
+    const test::net_namespace two;
+    test::join(one, two, "ring0");
+    one.shell("ip addr add " + address);
+    auto link = make("a", own, peer, {{"direct_cable", "yes"}});
+    one.run([&] {
+        bool was_faulty = false;
+        auto is_faulty = [&] {
+            (void)link->send(now(), 1, heartbeat_link::send_kind::beat, "x");
+            was_faulty = was_faulty || link->link_state().local_fault;
+            link->tick(now());
+            return link->link_state().local_fault;
+        };
+        auto count = [&](const char* name) { return std::stoi(link->link_state().counters.at(name)); };
+        auto beat_for_two_looks = [&] {
+            const auto end = now() + std::chrono::milliseconds{1200};
+            return test::eventually([&] {
+                was_faulty = is_faulty() || was_faulty;
+                return now() > end;
+            });
+        };
+        REQUIRE(link->open(now()).has_value());
+        REQUIRE(beat_for_two_looks());
+        two.shell("ip link set ring0 down");
+        test::shell("until ip link show ring0 | grep -q NO-CARRIER; do sleep 0.01; done; ip addr flush dev ring0");
+        was_faulty = false;
+        REQUIRE(beat_for_two_looks());
+        CHECK(count("send_errors") > 0);
+        CHECK_FALSE(was_faulty);  // even a short fault would make the node wait long before it fences
+
+        two.shell("ip link set ring0 up");
+        CHECK(test::eventually(is_faulty));  // the carrier is back, and the address is not
+        test::shell("ip addr add " + address);
+        const auto sent = count("sent");
+        CHECK(test::eventually([&] { return !is_faulty() && count("sent") > sent; }));
+        test::shell("ip link set ring0 down; ip addr flush dev ring0");
+        REQUIRE(beat_for_two_looks());
+        CHECK(is_faulty());
+    });
+}
+
 TEST_CASE("heartbeat-udp: its interface answers no ARP for the address of another link in the same VLAN") {
     const test::net_namespace one;
     const test::net_namespace two;
