@@ -131,6 +131,16 @@ std::string halted_nodes(const json& status) {
     return out.empty() ? out : '\n' + out;
 }
 
+// A package runs on without a part in maintenance, or when a new service has failed.
+table::cell state_cell(const json& package) {
+    const auto state = text_of(package, "state", "unknown");
+    auto has_failed = [](const json& part) { return text_of(part, "state") == "failed"; };
+    const bool lacks_part = std::ranges::any_of(member(package, "services"), has_failed) ||
+                            std::ranges::any_of(member(package, "resources"), has_failed);
+    if (state == "running" && lacks_part) return {{"running (part down)", tone::warn}};
+    return {{state, tone_of_state(state)}};
+}
+
 table::cell switching_cell(const json& package) {
     if (!is_set(package, "switching")) return {{"off", tone::warn}};
     auto off = joined(member(package, "disabled_on"), ",");
@@ -147,7 +157,7 @@ std::string package_table(const json& status, const console& to) {
         auto since = number_of(package, "since");
         auto name = text_of(package, "name", "-");
         out.add({{{name}},
-                 {{state, tone_of_state(state)}},
+                 state_cell(package),
                  {{text_of(package, "node", "-")}},
                  {{since && *since > 0 ? age_text(now - *since) : "-"}},
                  switching_cell(package),
@@ -239,6 +249,9 @@ std::string headline(const json& status, const console& to) {
     auto leader_text = leader.empty() ? to.paint("no leader", tone::bad) : "leader " + leader;
     auto fencing = fencing_text(status, to, number_of(status, "now").value_or(0));
     auto nodes_text = fmt::format("{}/{} nodes", running, nodes.size());
+    auto is_detached = [](const json& node) { return text_of(node, "state") == "detached"; };
+    if (const auto detached = std::ranges::count_if(nodes, is_detached); detached > 0)
+        nodes_text += fmt::format(", {} detached", detached);
     return fmt::format("{}   {}   {}   {}   {}{}\n", text_of(status, "cluster", "-"),
                        running == nodes.size() ? nodes_text : to.paint(nodes_text, tone::warn), quorum_text,
                        leader_text, fencing, protection_text(status, to));

@@ -212,6 +212,14 @@ TEST_CASE("status says who has detached a node without packages, and why") {
     auto status = portal();
     status["nodes"][1].update({{"state", "detached"}, {"reason", "alice@node1: new switch"}, {"since", status["now"]}});
     CHECK_THAT(render_status(status, plain), Catch::Contains("node2: detached 0s ago (alice@node1: new switch)"));
+    CHECK_THAT(render_status(status, plain), Catch::Contains(" nodes, 1 detached   "));
+}
+
+TEST_CASE("the table does not show a package as simply running while one of its parts is down") {
+    auto status = portal();
+    CHECK_THAT(render_status(status, plain), !Catch::Contains("part down"));
+    status["packages"][0]["resources"] = {{{"name", "db"}, {"state", "failed"}}};
+    CHECK_THAT(render_status(status, plain), Catch::Contains("running (part down)"));
 }
 
 TEST_CASE("the line for monitoring has the cause of a fault in one of the node's own links") {
