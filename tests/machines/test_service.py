@@ -307,6 +307,7 @@ class Service(MachinesCase):
         self.on("node1", "hactl package add a.conf")
         self.until("node1", "cat /proc/$(pgrep -xf 'sleep 5001')/cgroup", "/user@")
         self.until("node1", "systemctl show -p Before 'run-*.scope'", "mainstay-resources.target")
+        self.assertIn("blk-availability.service", self.on("node1", "systemctl show -p After mainstay"))
         self.until("node1", "cat /proc/$(pgrep -xf 'sleep 5003')/cgroup", "userdb")
         self.on("node1", INSTALL)
         self.on("node1", "hactl package halt a")
