@@ -201,7 +201,7 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
     if (!command_) return verdict::run_command;
     // No second command is started beside one that hangs.
     due_ = at + now.probes.interval + now.probes.timeout;
-    return check_failed("hangs, and SIGKILL does not end it", now);
+    return check_failed("hangs, and SIGKILL does not end it", now, at);
 }
 
 service_watch::verdict service_watch::check_ended(const process_exited& item, const terms& now, time_point at) {
@@ -213,19 +213,18 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
                  : at - asked_at_ > now.probes.timeout / 2 ? finding::slow
                                                            : finding::well;
     count(found);
-    if (found == finding::failed || (found == finding::unknown && unproven_)) return check_failed(how, now);
-    // One event for as long as the state lasts, whatever the command prints each time.
-    auto warn_once = [this](const char* event, std::string text) {
-        if (!flaps() && (standing_.event != event || standing_.text == flapping)) warn(event, std::move(text));
+    if (found == finding::failed || (found == finding::unknown && unproven_)) return check_failed(how, now, at);
+    auto warn_if_steady = [this, at](const char* event, std::string text) {
+        if (!flaps()) warn_of_state(event, std::move(text), at);
     };
     if (found == finding::unknown) {
-        warn_once("service_in_doubt", "can't be checked: service_check_cmd " + how);
+        warn_if_steady("service_in_doubt", "can't be checked: service_check_cmd " + how);
         return verdict::nothing;
     }
-    if (found == finding::busy) warn_once("service_busy", "lives and does not serve: service_check_cmd " + how);
+    if (found == finding::busy) warn_if_steady("service_busy", "lives and does not serve: service_check_cmd " + how);
     if (found == finding::slow)
-        warn_once("service_slow", "needs more than half of service_check_timeout (" +
-                                      duration_text(now.probes.timeout) + ") to answer");
+        warn_if_steady("service_slow", "needs more than half of service_check_timeout (" +
+                                           duration_text(now.probes.timeout) + ") to answer");
     if (found == finding::well && !flaps()) take_back_warning(unproven_ ? "has passed its check" : "answers again");
     unproven_ = false;
     failed_ = 0;
@@ -235,7 +234,7 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
 service_watch::verdict service_watch::trial_ended(const process_exited& item, const terms& now, time_point at) {
     if (!ended_with(item, 0)) {
         due_ = at + now.probes.interval;
-        return check_failed("service_ready_cmd " + how_it_ended(item), now);
+        return check_failed("service_ready_cmd " + how_it_ended(item), now, at);
     }
     ready_unproven_ = false;
     unproven_ = !now.probes.check_command.empty();
@@ -256,11 +255,11 @@ void service_watch::count(finding found) {
 
 bool service_watch::flaps() const { return changes_ >= changes_told && !unproven_; }
 
-service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
+service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now, time_point at) {
     unproven_ = unproven_ || now.part_goes;
     if (unproven_) {
-        if (standing_.text == never_passed || !standing_.text.starts_with(never_passed))
-            warn("service_in_doubt", std::string(never_passed) + cluster::and_has_failed + ": " + how);
+        if (standing_.text == never_passed || !standing_.text.starts_with(never_passed)) quiet_ = {};
+        warn_of_state("service_in_doubt", std::string(never_passed) + cluster::and_has_failed + ": " + how, at);
         return verdict::nothing;
     }
     if (std::exchange(saw_repair_, false) || now.awaits_repair) {
@@ -286,6 +285,20 @@ void service_watch::warn(const char* event, std::string text) {
     untold_ = untold_ || standing_.event != event || compared_ != compared;
     compared_ = std::move(compared);
     standing_ = {event, std::move(text)};
+}
+
+// A warning must not name a cause that is over. But a command may print other words each time, and they must not fill
+// the history. So the pause between two wordings grows.
+void service_watch::warn_of_state(const char* event, std::string text, time_point at) {
+    constexpr duration quiet_min{3'000'000};
+    constexpr duration quiet_max{3'600'000'000};
+    if (standing_.event != event || standing_.text == flapping) quiet_ = {};
+    if (at < worded_at_ + quiet_) return;
+    const auto former = compared_;
+    warn(event, std::move(text));
+    if (compared_ == former) return;
+    worded_at_ = at;
+    quiet_ = std::clamp(2 * quiet_, quiet_min, quiet_max);
 }
 
 void service_watch::take_back_warning(std::string text) {

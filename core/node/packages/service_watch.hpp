@@ -64,7 +64,7 @@ public:
 
     MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, limit_, late_at_, tell_at_, failed_,
                     said_, failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_,
-                    saw_repair_, printed_, compared_)
+                    saw_repair_, printed_, compared_, worded_at_, quiet_)
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
@@ -75,12 +75,13 @@ private:
     verdict ready_ended(const process_exited& item, const terms& now, time_point at);
     verdict check_ended(const process_exited& item, const terms& now, time_point at);
     verdict trial_ended(const process_exited& item, const terms& now, time_point at);
-    verdict check_failed(const std::string& how, const terms& now);
+    verdict check_failed(const std::string& how, const terms& now, time_point at);
     void count(finding found);
     [[nodiscard]] bool flaps() const;
     void become_ready(std::string text);
     void end_command(effects& out);
     void warn(const char* event, std::string text);
+    void warn_of_state(const char* event, std::string text, time_point at);
 
     stage stage_ = stage::idle;
     bool was_ready_ = true;  // since the last begin()
@@ -97,6 +98,8 @@ private:
     word standing_;         // the warning in the status; no event = none
     std::string printed_;   // by the last command, with passwords: never show it
     std::string compared_;  // the text of `standing_`, with passwords too
+    time_point worded_at_;  // the warning got its present words
+    duration quiet_{0};     // it keeps them at least this long
     bool untold_ = false;
     bool saw_repair_ = false;  // when the command began
     bool unproven_ = false;

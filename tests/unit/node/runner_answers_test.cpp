@@ -145,6 +145,24 @@ TEST_CASE("a slow or busy service, or one that can't be checked, is one warning 
     }
 }
 
+TEST_CASE("the warning of a service follows the words of its check, ever more slowly") {
+    answers_lab lab;
+    lab.serve();
+    auto says = [&lab](std::int32_t code, const std::string& text) {
+        REQUIRE(lab.pass(10) == words{"run check:s"});
+        lab.ends("run check:s", code, false, text);
+        return lab.told();
+    };
+    CHECK_THAT(says(75, "in recovery"), Contains("in recovery"));
+    CHECK_THAT(says(75, "too many clients"), Contains("too many clients"));
+    int told = 0;
+    for (int i = 0; i < 360; ++i) told += says(75, std::to_string(i) + " clients").empty() ? 0 : 1;
+    CHECK(told > 3);
+    CHECK(told < 12);
+    CHECK_THAT(says(127, "not found"), Contains("not found"));
+    CHECK_THAT(says(126, "permission denied"), Contains("permission denied"));
+}
+
 TEST_CASE("failed checks in a row end a service: a restart first, then the package fails") {
     answers_lab lab(db_package(1));
     lab.serve();
