@@ -123,4 +123,7 @@ struct configuration {
 // vgchange, vgs and lvs of a package with volume groups, as the plugin calls them: absolute paths.
 [[nodiscard]] std::vector<std::string> volume_group_tools(const package_config& package);
 
+// The file system of any package that this path lies in; or null.
+[[nodiscard]] const filesystem_config* file_system_with(const configuration& in, const std::string& path);
+
 }  // namespace mainstay

@@ -1,5 +1,6 @@
 #include "model/address.hpp"
 #include "model/config.hpp"
+#include "model/mount_path.hpp"
 #include "model/value.hpp"
 
 namespace mainstay {
@@ -16,6 +17,15 @@ std::string address_of(const plugin_instance& resource) {
         if (param.name == "address")
             if (auto plain = parse_address(param.value)) return to_string(*plain);
     return {};
+}
+
+const filesystem_config* file_system_with(const configuration& in, const std::string& path) {
+    if (path.empty()) return nullptr;
+    const auto plain = plain_path(path);
+    for (const auto& package : in.packages)
+        for (const auto& item : package.filesystems)
+            if (lies_in(plain, plain_path(item.directory))) return &item;
+    return nullptr;
 }
 
 std::vector<std::string> volume_group_tools(const package_config& package) {

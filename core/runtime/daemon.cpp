@@ -611,7 +611,9 @@ private:
     void act(node::send item) { links_->send(std::move(item)); }
     void act(node::publish_beat item) { links_->publish(std::move(item)); }
     void act(node::store item) { store_->write(std::move(item)); }
-    void act(node::run_process item) { guard_->run(as_part_of_package(std::move(item), options_)); }
+    void act(node::run_process item) {
+        guard_->run(as_part_of_package(std::move(item), options_, node_->state().config));
+    }
     void act(const node::kill_process& item) { guard_->kill(item); }
     void act(const node::clear_package& item) {
         guard_->clear(item);
@@ -622,7 +624,7 @@ private:
         units_.kill_servers(item.until);
     }
     void act(node::write_log item) {
-        if (item.log_file.empty()) item.log_file = log_of_package(options_, item.package);
+        item.log_file = log_of_package(options_, node_->state().config, item.package, item.log_file);
         guard_->write_log(item);
     }
     void act(const node::call_plugin& item) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/safe_log.hpp"
 #include "cluster/state.hpp"
 #include "guard/script_start.hpp"
 #include "model/serviceguard/translate.hpp"
@@ -27,12 +28,15 @@ node::run_process with_own_environment(node::run_process item, const options& pl
 
 }  // namespace
 
-std::string log_of_package(const options& places, const std::string& instance) {
-    return places.log_dir + "/" + cluster::package_of(instance) + ".log";
+std::string log_of_package(const options& places, const configuration& config, const std::string& instance,
+                           const std::string& wanted) {
+    if (wanted.empty()) return places.log_dir + "/" + cluster::package_of(instance) + ".log";
+    // Lines also come before the mount and after the unmount. A file in the bare mount point can fail the next start.
+    return file_system_with(config, wanted) != nullptr ? places.log_dir + "/" + safe_log_name(wanted) : wanted;
 }
 
-node::run_process as_part_of_package(node::run_process item, const options& places) {
-    if (item.log_file.empty()) item.log_file = log_of_package(places, item.package);
+node::run_process as_part_of_package(node::run_process item, const options& places, const configuration& config) {
+    item.log_file = log_of_package(places, config, item.package, item.log_file);
     // Serviceguard's scripts write to it themselves.
     for (auto& [name, value] : item.environment)
         if (name == "SG_SCRIPT_LOG_FILE") value = log_for_scripts(places, item.log_file);

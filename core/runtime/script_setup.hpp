@@ -3,14 +3,18 @@
 
 #include <string>
 
+#include "model/config.hpp"
 #include "node/io.hpp"
 #include "runtime/options.hpp"
 
 namespace mainstay::runtime {
 
-[[nodiscard]] std::string log_of_package(const options& places, const std::string& instance);
+// `wanted` is the package's script_log_file, or empty.
+[[nodiscard]] std::string log_of_package(const options& places, const configuration& config,
+                                         const std::string& instance, const std::string& wanted);
 
-[[nodiscard]] node::run_process as_part_of_package(node::run_process item, const options& places);
+[[nodiscard]] node::run_process as_part_of_package(node::run_process item, const options& places,
+                                                   const configuration& config);
 // A validation belongs to no package that runs here. No lease ends it, and nobody takes it for a part of a package.
 [[nodiscard]] node::run_process as_validation(node::run_process item, const options& places);
 

@@ -19,7 +19,7 @@ APP = """package_name app
 auto_run no
 node_name node1
 node_name node2
-script_log_file /var/lib/misc/data/app.log
+script_log_file /var/lib/misc/link/app.log
 service_name app_s
   service_cmd while /bin/true; do /bin/date; /bin/sleep 0.2; done
 """
@@ -59,6 +59,7 @@ class Hangs(MainstayCase):
                            "#!/bin/sh\nfor signal in TERM 40 XCPU ABRT; do kill -$signal $PPID; done\n"
                            "(kill -QUIT $PPID; exec sleep 1003) &\nexec sleep 1002\n", 0o755)
             os.makedirs(self.lab.path(node, "/var/lib/misc/data"))
+            os.symlink("data", self.lab.path(node, "/var/lib/misc/link"))  # the configuration does not show the way
             self.lab.power_on(node)
         self.lab.wait("the mistake is told", lambda: "member_timout" in str(self.lab.status("node1")))
         self.lab.write("node1", "/etc/mainstay/cluster.conf", good)

@@ -6,6 +6,7 @@
 #include <map>
 #include <sstream>
 
+#include "base/safe_log.hpp"
 #include "model/mount_path.hpp"
 #include "model/rules/check.hpp"
 
@@ -205,6 +206,14 @@ void check_shared(const configuration& config, const package_config& package, pr
     }
 }
 
+void check_place_of_log(const configuration& config, const package_config& package, problems& found) {
+    if (const auto* mount = file_system_with(config, package.script_log_file))
+        add_warning(found, position(package.lines, "script_log_file", package.where), "script_log_file",
+                    fmt::format("{} lies in {}, which is not always mounted, so the output goes to {} in "
+                                "/var/log/mainstay instead",
+                                package.script_log_file, mount->directory, safe_log_name(package.script_log_file)));
+}
+
 // A package that halts ends every process that works in its file systems, also in one that is mounted inside.
 void check_nesting(const configuration& config, const package_config& package, problems& found) {
     for (const auto& item : package.filesystems) {
@@ -320,6 +329,7 @@ void check_filesystems(const configuration& config, problems& found) {
         check_device_names(config, package, found);
         check_shared(config, package, found);
         check_nesting(config, package, found);
+        check_place_of_log(config, package, found);
     }
 }
 

@@ -362,6 +362,7 @@ void judge_shared_devices(const configuration& config, const std::vector<named_p
 // programs_of() has left out the files on the package's own mounts, and on those of the packages that it needs.
 void judge_foreign_mounts(const configuration& config, const named_program& item, problems& found) {
     if (item.package.empty() || item.keyword.starts_with("fs_") || item.keyword == plugin_keyword) return;
+    if (item.keyword == log_keyword) return;  // such a log is written elsewhere
     for (const auto& other : config.packages)
         for (const auto& mount : other.filesystems)
             if (lies_below(item.path, mount.directory) &&

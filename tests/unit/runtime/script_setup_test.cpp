@@ -21,7 +21,9 @@ std::string log_named_to_script(const std::string& log_file) {
     item.package = "web@n1";
     item.log_file = log_file;
     item.environment = {{"SG_SCRIPT_LOG_FILE", ""}};
-    return values_in(as_part_of_package(item, {}), "SG_SCRIPT_LOG_FILE").at(0);
+    configuration config;
+    config.packages.emplace_back().filesystems.emplace_back().directory = "/srv/db/";
+    return values_in(as_part_of_package(item, {}, config), "SG_SCRIPT_LOG_FILE").at(0);
 }
 
 }  // namespace
@@ -31,6 +33,11 @@ TEST_CASE("a script opens its log by itself only in a directory of the cluster")
     CHECK(log_named_to_script("/var/log/mainstay/own.log") == "/var/log/mainstay/own.log");
     CHECK(log_named_to_script("/srv/web/script.log") == "/dev/stderr");
     CHECK(log_named_to_script("/var/log/mainstay/../../../srv/web/script.log") == "/dev/stderr");
+}
+
+TEST_CASE("no log is written into the mount point of a package") {
+    CHECK(log_named_to_script("/srv/db/logs/db.log") == "/var/log/mainstay/_srv_db_logs_db.log");
+    CHECK(log_named_to_script("/srv/db.log") == "/dev/stderr");
 }
 
 TEST_CASE("another node chooses neither the log of a validation nor what it sources") {
