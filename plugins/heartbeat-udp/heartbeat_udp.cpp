@@ -227,6 +227,7 @@ private:
         const auto* own = reinterpret_cast<const sockaddr*>(&peers_[own_].address);
         auto size = udp::size_of(peers_[own_].address);
         auto made = marked_socket();
+        if (!made) return made;
         auto share_port = [&](int yes) {
             set(made, SOL_SOCKET, SO_REUSEADDR, yes);
             set(socket_, SOL_SOCKET, SO_REUSEADDR, yes);
