@@ -176,6 +176,12 @@ void node_detach(admin_request& r) {
         return r.error(refused, why +
                                     ". Without its daemon, one of them may be fenced. Repair the network first, or "
                                     "detach all nodes: hactl cluster detach");
+    // It would hand its vote to the other node, and get it back afterwards. Then neither could go on alone.
+    if (const auto other = node_without_vote(r.core()); other && id == r.core().log().leader())
+        return r.error(refused, "node " + name + " has the only vote, because no arbitrator answers. After a detach " +
+                                    r.state().node_name(other) +
+                                    " would have one too, and the loss of either node would stop the cluster. Try "
+                                    "again when an arbitrator answers");
     // The command itself waits a moment for the answer. An upgrade of a halted node goes by the plan.
     if (auto why = r.is_true("plan") ? node::against_ending_daemon(r.core().look(boot_now()), id) : ""; !why.empty())
         return r.error(refused, why);

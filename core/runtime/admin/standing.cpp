@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/alarms.hpp"
 #include "runtime/clock.hpp"
 
 namespace mainstay::runtime {
@@ -50,6 +51,21 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
                std::any_of(out.heard_on.begin(), out.heard_on.end(), works_both_ways);
     });
     return out;
+}
+
+// Without a tie-break two voters survive less than one, so a node that comes back stays a learner.
+node_id node_without_vote(const node::node& core) {
+    const auto& state = core.state();
+    const auto voter = core.log().leader();
+    const auto& arbitrators = state.config.cluster.arbitrators;
+    if (!voter || arbitrators.empty() || core.log().active().back().set.voters.size() != 1) return {};
+    auto is_lost = [&](const auto& one) {
+        return state.alarms.contains(cluster::arbitrator_alarm(one.name, state.node_name(voter)));
+    };
+    if (!std::ranges::all_of(arbitrators, is_lost)) return {};
+    for (const auto& [id, item] : state.nodes)
+        if (id != voter && item.status == cluster::node_status::up && !item.halted && !state.is_detached(id)) return id;
+    return {};
 }
 
 }  // namespace mainstay::runtime

@@ -19,4 +19,7 @@ namespace mainstay::runtime {
 // Returns "A and B hear each other only through C" if that is so for this node; or empty.
 [[nodiscard]] std::string needs_as_relay(const cluster::state& state, const policy::standing& now, node_id node);
 
+// A node that is in the cluster, and gets no vote beside the leader because no arbitrator answers; or none.
+[[nodiscard]] node_id node_without_vote(const node::node& core);
+
 }  // namespace mainstay::runtime

@@ -10,6 +10,7 @@
 #include "node/peers/audience.hpp"
 #include "policy/decide.hpp"
 #include "runtime/admin/link_hints.hpp"
+#include "runtime/admin/standing.hpp"
 
 namespace mainstay::runtime {
 
@@ -105,20 +106,11 @@ private:
                "so its fence waits for up to " +
                duration_text(std::chrono::ceil<std::chrono::seconds>(until - now_));
     }
-    // Without a tie-break two voters survive less than one, so a node that comes back stays a learner.
     [[nodiscard]] std::string vote_hint() const {
-        if (!is_fresh() || core_.log().active().back().set.voters.size() != 1) return {};
-        auto voter = state_.node_name(core_.log().leader());
-        const auto& arbitrators = state_.config.cluster.arbitrators;
-        auto is_lost = [&](const auto& one) {
-            return state_.alarms.contains(cluster::arbitrator_alarm(one.name, voter));
-        };
-        if (arbitrators.empty() || !std::all_of(arbitrators.begin(), arbitrators.end(), is_lost)) return {};
-        for (const auto& [id, item] : state_.nodes)
-            if (item.name != voter && item.status == node_status::up && !item.halted)
-                return item.name + " has no vote until an arbitrator answers again. If " + voter +
-                       " dies before that, the packages stay down until it is back";
-        return {};
+        const auto waiting = is_fresh() ? node_without_vote(core_) : node_id{};
+        if (!waiting) return {};
+        return state_.node_name(waiting) + " has no vote until an arbitrator answers again. If " +
+               state_.node_name(core_.log().leader()) + " dies before that, the packages stay down until it is back";
     }
 
     [[nodiscard]] std::string lease_hint() const {
