@@ -129,6 +129,12 @@ bool has_left_unhalted(const state& now, node_id node) {
            has_said_it_stops(now, node) && !owns_something(now, node);
 }
 
+std::string words_of_absence(const state& now, node_id node) {
+    if (has_left(now, node) || has_left_unhalted(now, node)) return "has left";
+    const auto status = now.nodes.at(node).status;
+    return status == node_status::unseen ? "has not joined yet" : std::string("is ") + to_string(status);
+}
+
 void note_that_it_has_left(node_state& node) { node.status_by.reason = stop_reason; }
 
 }  // namespace mainstay::cluster

@@ -65,6 +65,8 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 [[nodiscard]] bool has_left(const state& now, node_id node);
 // The node has left, and `hactl node run` has ended its halt. It is no more lost than before.
 [[nodiscard]] bool has_left_unhalted(const state& now, node_id node);
+// For a message about a node that is not up: "has left", "is lost" or the like, as the status says it.
+[[nodiscard]] std::string words_of_absence(const state& now, node_id node);
 // Call it when a node that has left is missed.
 void note_that_it_has_left(node_state& node);
 

@@ -3,6 +3,7 @@
 
 #include "cluster/log/fold.hpp"
 #include "cluster/newer_keywords.hpp"
+#include "cluster/staying.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -22,7 +23,7 @@ bool ends_by_itself(const detachment& item, const std::string& node) {
 std::string against_detaching(const fold& at, node_id id) {
     const auto& node = at.state.nodes.at(id);
     if (at.state.is_detached(id)) return "node " + node.name + " is detached already";
-    if (node.status != node_status::up) return "node " + node.name + " is " + to_string(node.status);
+    if (node.status != node_status::up) return "node " + node.name + ' ' + words_of_absence(at.state, id);
     if (at.state.too_old(id)) return "node " + node.name + " is too old for the cluster's feature level";
     // An upgrade takes this sentence as its permission to stop the service.
     if ((node.halted || at.state.halted) && !runs_something(at.state, id))
@@ -109,7 +110,7 @@ verdict done(const waiting& now, const node_detach& asked) {
         const auto& node = now.state.nodes.at(id);
         if (item.let_go || (!asked.node.empty() && node.name != asked.node)) continue;
         if (node.status == node_status::up) return {};
-        return verdict::failed("node " + node.name + " is " + to_string(node.status) +
+        return verdict::failed("node " + node.name + ' ' + words_of_absence(now.state, id) +
                                " and may not know yet that it is detached: its packages may be halted there. The "
                                "detach stays in force. They start elsewhere only after: hactl node fence " +
                                node.name);

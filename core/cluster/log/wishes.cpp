@@ -29,12 +29,12 @@ node_id destination(fold& at, const std::string& name, const package_state& item
         at.refuse("the cluster is halted: hactl cluster run");
     } else if (!at.state.may_host(id)) {
         const auto& found = at.state.nodes[id];
-        at.refuse("node " + node + " can't run packages: it is " +
-                  (found.halted               ? "halted"
-                   : at.state.is_detached(id) ? "detached"
-                   : at.state.lacks_power(id) ? "on battery"
-                   : at.state.too_old(id)     ? "too old for the cluster's feature level"
-                                              : to_string(found.status)));
+        at.refuse("node " + node + " can't run packages: it " +
+                  (found.halted && !has_left(at.state, id) ? "is halted"
+                   : at.state.is_detached(id)              ? "is detached"
+                   : at.state.lacks_power(id)              ? "is on battery"
+                   : at.state.too_old(id)                  ? "is too old for the cluster's feature level"
+                                                           : words_of_absence(at.state, id)));
     } else if (item.node_off.contains(id)) {
         at.refuse("package " + name + " is disabled on " + node + " (" + item.node_off.at(id).reason +
                   "): hactl package enable " + package_of(name) + " --node " + node);

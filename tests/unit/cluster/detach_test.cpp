@@ -96,6 +96,9 @@ TEST_CASE("what a node can't be detached in the middle of") {
     CHECK(has(refusal(lab.detach("n1")), "about to leave"));
     lab.lose(n3);
     CHECK(has(refusal(lab.detach("n3")), "is lost"));
+    lab.state.nodes.at(n3).halted = true;
+    CHECK(has(refusal(lab.detach("n3")), "n3 has left"));
+    lab.state.nodes.at(n3).halted = false;
     lab.say(cluster::node_admin{"n2", false}, "shutdown@n2");
     CHECK(has(refusal(lab.detach("n2")), "failed to halt"));  // an upgrade that stops the service would reset it
     lab.report("db", report::halted);
