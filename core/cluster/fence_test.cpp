@@ -243,6 +243,11 @@ void doubt_fences_side_by_side(state& now, node_id booting) {
             fence.request.reason += not_heard;
 }
 
+void doubt_fences_that_left_off(state& now) {
+    for (auto& [target, fence] : now.fences)
+        if (!fence.request.reason.starts_with(asked_for) && !is_blind(fence.request)) fence.request.reason += not_heard;
+}
+
 void doubt_fence_after_reset(state& now, node_id booted) {
     if (confirmed_fence(now, booted) == nullptr) return;
     auto& request = now.fences.at(booted).request;

@@ -90,6 +90,9 @@ struct swapped_target {
 // If two fenced nodes are off together, both boot although their addresses or outlets may be swapped. So these fences
 // are no evidence for has_hit(), unless they were tests.
 void doubt_fences_side_by_side(state& now, node_id booting);
+// Under `fence_action off` somebody has switched the machines on by hand. Call this when that setting ends, so that
+// those boots do not begin to count.
+void doubt_fences_that_left_off(state& now);
 // A node that has reset itself boots anyway, so its boot does not verify the device.
 void doubt_fence_after_reset(state& now, node_id booted);
 

@@ -88,6 +88,9 @@ void bring_failed_tests_back(state& state, const cluster_config& former) {
 // device, and the device no longer counts as seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
     if (has_other_fence_levels(state, former.cluster)) state.off_times = {};
+    if (former.cluster.fence_action == cluster_config::after_off::off &&
+        state.config.cluster.fence_action == cluster_config::after_off::cycle)
+        doubt_fences_that_left_off(state);
     const auto& notifiers = state.config.cluster.notifiers;
     for (const auto& one : former.cluster.notifiers)
         if (std::none_of(notifiers.begin(), notifiers.end(),

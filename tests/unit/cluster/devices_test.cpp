@@ -94,6 +94,19 @@ TEST_CASE_METHOD(device_lab, "a fence verifies no settings that were applied whi
     CHECK(cluster::has_hit(state, n1) == (outlet == "1"));
 }
 
+TEST_CASE_METHOD(device_lab, "a failover that left its node off does not verify the device after a new fence_action") {
+    auto leaves_off = with_outlets("1", "3");
+    configure(leaves_off.insert(leaves_off.find('\n') + 1, "fence_action off\n"));
+    fail_over_from(n1);
+    boot(n1, {2, 2});
+    REQUIRE_FALSE(cluster::has_hit(state, n1));
+    configure(with_outlets("1", "3"));
+    CHECK_FALSE(cluster::has_hit(state, n1));
+    fail_over_from(n1);
+    boot(n1, {3, 3});
+    CHECK(cluster::has_hit(state, n1));
+}
+
 TEST_CASE_METHOD(device_lab, "a device can't be changed during its test, but it can while it fences a lost node") {
     const auto wanted = cluster::parse_canonical(with_outlets("1", "8")).value();
     lose(n1);
