@@ -17,6 +17,14 @@ case $* in
 *) exec /opt/hactl "$@" ;;
 esac
 """
+# The detach of a reload waits for the test. That of an upgrade is refused, as if it had come second.
+HELD_DETACH = """#!/bin/sh
+case $* in
+"node detach node1 --reason systemctl"*) touch /run/held; until [ -e /run/go ]; do sleep 0.1; done ;;
+"node detach node1 --reason upgrade"*) exit 1 ;;
+esac
+exec /opt/hactl "$@"
+"""
 # The detach gets no answer, and is on its way until the test carries it out.
 LATE_DETACH = r"""#!/bin/sh
 case $* in
@@ -54,6 +62,19 @@ class Service(MachinesCase):
         self.assertRegex(said, "(?s)has not come to rest.*the former version still runs")
         self.until("node1", "hactl history", "attach")
         self.until("node1", "hactl status | grep -c detached", "0")
+
+    def test_an_upgrade_in_the_first_moment_of_a_reload_does_not_leave_the_node_detached(self):
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one; cp /usr/sbin/hactl /opt; rm /usr/sbin/hactl")
+        self.machines.write("node1", "/usr/sbin/hactl", HELD_DETACH, 0o755)
+        self.on("node1", "systemctl reload --no-block mainstay")
+        self.until("node1", "ls /run", "held")
+        self.on("node1", "systemd-run --unit upgrade /usr/lib/mainstay/service-steps detach upgrade")
+        self.until("node1", "if pgrep -x flock || systemctl is-failed upgrade; then echo came; fi", "came")
+        self.on("node1", "touch /run/go")
+        self.until("node1", "systemctl is-active mainstay upgrade | xargs", "active failed")
+        self.on("node1", "/usr/lib/mainstay/service-steps attach")
+        self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
 
     def test_a_reload_gives_up_a_detach_before_systemd_kills_it(self):
         """Both limits are made 15 times shorter."""
