@@ -117,15 +117,15 @@ class OnlineChange(PackageCase):
 
     def test_what_may_change_while_it_runs(self):
         before, generation = self.lab.wait_process("node1", "sleep", "1000"), self.lab.package("one")["generation"]
-        self.lab.write("node2", "/etc/mainstay/packages/one.conf",
-                       ONE.replace("halt_script_timeout 3", "halt_script_timeout 4\npriority 7"))
+        changed = ONE.replace("halt_script_timeout 3", "halt_script_timeout 4\npriority 7")
+        self.lab.write("node2", "/etc/mainstay/packages/one.conf", changed)
         self.lab.apply("node2")
         self.lab.wait("node3 has the change", lambda: "halt_script_timeout 4s" in " ".join(
             self.lab.hactl("node3", "cluster", "get").stdout.split()))
-        # What was started has to be halted by the same steps.
+        # What was started has to be halted by the same steps. The daemon would move an edit of the former text away.
+        changed = changed.replace("external_pre_script", "external_script")
         self.lab.write("node2", "/etc/mainstay/packages/one.conf",
-                       ONE.replace("external_pre_script", "external_script").replace("run_script /etc/mainstay/main",
-                                                                                     "run_script /etc/mainstay/pre"))
+                       changed.replace("run_script /etc/mainstay/main", "run_script /etc/mainstay/pre"))
         refused = self.lab.apply("node2", check=False)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("halt it before run_script is changed", refused.stdout + refused.stderr)
