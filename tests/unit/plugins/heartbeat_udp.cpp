@@ -146,7 +146,8 @@ TEST_CASE("heartbeat-udp: on a direct cable, an address that goes with the carri
         REQUIRE(link->open(now()).has_value());
         REQUIRE(beat_for_two_looks());
         two.shell("ip link set ring0 down");
-        test::shell("until ip link show ring0 | grep -q NO-CARRIER; do sleep 0.01; done; ip addr flush dev ring0");
+        REQUIRE(test::eventually([] { return test::shell("ip link show ring0").contains("NO-CARRIER"); }));
+        test::shell("ip addr flush dev ring0");
         was_faulty = false;
         REQUIRE(beat_for_two_looks());
         CHECK(count("send_errors") > 0);
