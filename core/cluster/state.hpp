@@ -253,6 +253,7 @@ inline constexpr const char* power_on_event = "powered_on";
 inline constexpr const char* power_on_failed_event = "power_on_failed";
 inline constexpr const char* tie_fence_failed_event = "tie_fence_failed";
 inline constexpr const char* stopping_event = "node_stopping";
+inline constexpr const char* machine_stopping_event = "machine_stopping";
 inline constexpr const char* lived_on_event = "lived_on";
 // `about`: the device fails only for that target when `node` asks it.
 [[nodiscard]] std::string device_alarm(const std::string& device, const std::string& node,

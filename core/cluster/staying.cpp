@@ -7,6 +7,7 @@ namespace mainstay::cluster {
 namespace {
 
 constexpr std::string_view stop_reason = "its service is stopping";
+constexpr std::string_view machine_stop_reason = "shutdown of its machine";
 
 bool owns_something(const state& now, node_id node) {
     return std::any_of(now.packages.begin(), now.packages.end(),
@@ -29,6 +30,15 @@ void note_that_it_stops(state& now, node_id node, boot_id life) {
     auto found = now.nodes.find(node);
     if (found != now.nodes.end() && found->second.status == node_status::up && found->second.boot == life)
         found->second.status_by.reason = stop_reason;
+}
+
+bool machine_stops(const state& now, node_id node) {
+    return is_shutting_down(now, node) && now.nodes.at(node).halted_by.reason == machine_stop_reason;
+}
+
+void note_that_machine_stops(state& now, node_id node, boot_id life) {
+    if (is_shutting_down(now, node) && now.nodes.at(node).boot == life)
+        now.nodes.at(node).halted_by.reason = machine_stop_reason;
 }
 
 std::ptrdiff_t nodes_up(const state& now) {

@@ -29,6 +29,10 @@ enum class stay : std::uint8_t {
 [[nodiscard]] bool has_said_it_stops(const state& now, node_id node);
 // Only decisions may depend on this, not the outcome of other entries: an earlier build does not note it.
 void note_that_it_stops(state& now, node_id node, boot_id life);
+// The node's whole machine is being shut down. A node says so only if a halt has failed there.
+[[nodiscard]] bool machine_stops(const state& now, node_id node);
+// Only decisions may depend on this either.
+void note_that_machine_stops(state& now, node_id node, boot_id life);
 [[nodiscard]] std::ptrdiff_t nodes_up(const state& now);
 // A fence has ended without a result a moment ago, but its device may have got the command.
 [[nodiscard]] bool may_still_lose_power(const state& now, node_id node);

@@ -20,6 +20,8 @@ constexpr std::array kinds{
                "only its daemon stands still"},
     event_kind{"former_lease_over", severity::info, "the lease was made shorter, and the longer one has run out"},
     event_kind{"node_stopping", severity::info, "the service of a node that was halted already is being stopped"},
+    event_kind{"machine_stopping", severity::info,
+               "the halt of a package has failed on a machine that is being shut down"},
     event_kind{"node_left", severity::info, "a node that was halted or stopped in good order is silent: no alarm"},
     event_kind{"node_silent", severity::warning,
                "a detached node is not heard: its service is stopped there, or the machine is off"},

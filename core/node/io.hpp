@@ -174,7 +174,8 @@ struct guard_hello {
 struct leave {
     static constexpr const char* name_ = "leave";
     duration patience{20'000'000};  // for the log to take the wish, and for others to start moved packages
-    MAINSTAY_FIELDS(patience)
+    bool with_machine = false;      // the whole machine is being shut down
+    MAINSTAY_FIELDS(patience, with_machine)
 };
 
 // What the guard says of this node's watchdog, at the beginning and when it changes.

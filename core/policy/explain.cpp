@@ -241,8 +241,8 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
             if (silent) told = package + " is to halt on " + owner + ": " + now.phase_by.reason;
             break;
         case package_phase::halt_failed:
-            told = package + " failed to halt on " + owner + " (" + now.phase_by.reason +
-                   "): clean up there, then hactl package halt " + package;
+            told = package + " failed to halt on " + owner + " (" + now.phase_by.reason + ')';
+            if (!lost) told += ": clean up there, then hactl package halt " + package;
             break;
         default:
             told = package + " is down: " + why_down(state, made, package);

@@ -20,6 +20,7 @@ mainstay_library(runtime
   links_receiving.cpp
   links_sending.cpp
   listeners.cpp
+  machine_stop.cpp
   machine_watch.cpp
   node_reports.cpp
   own_files.cpp

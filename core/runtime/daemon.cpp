@@ -37,6 +37,7 @@
 #include "runtime/daemon_log.hpp"
 #include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
+#include "runtime/machine_stop.hpp"
 #include "runtime/machine_watch.hpp"
 #include "runtime/own_troubles.hpp"
 #include "runtime/plugin/user_door.hpp"
@@ -555,7 +556,7 @@ private:
                                    : "; packages here";
             log_line("info", "asked to end" + (waits.empty() ? waits : head + waits));
             wait_for_signal();
-            feed(node::leave{});
+            feed(node::leave{.with_machine = machine_is_shutting_down()});
         });
     }
 

@@ -16,23 +16,23 @@ namespace {
 
 constexpr std::uint64_t bit(unsigned right) { return std::uint64_t{1} << right; }
 
-constexpr std::uint64_t needed = bit(CAP_SYS_NICE) |          // comes before what the packages do
-                                 bit(CAP_NET_BIND_SERVICE) |  // has a heartbeat port that no user can take
-                                 bit(CAP_IPC_LOCK) |          // is never swapped out
-                                 bit(CAP_SYS_BOOT) |          // resets the machine when the guard is gone
-                                 bit(CAP_SYS_RESOURCE) |      // writes its log when the disk is full for all others
-                                 bit(CAP_DAC_READ_SEARCH);    // looks at the scripts of packages, wherever they lie
+constexpr std::uint64_t kept_rights = bit(CAP_SYS_NICE) |          // comes before what the packages do
+                                      bit(CAP_NET_BIND_SERVICE) |  // has a heartbeat port that no user can take
+                                      bit(CAP_IPC_LOCK) |          // is never swapped out
+                                      bit(CAP_SYS_BOOT) |          // resets the machine when the guard is gone
+                                      bit(CAP_SYS_RESOURCE) |    // writes its log when the disk is full for all others
+                                      bit(CAP_DAC_READ_SEARCH);  // looks at the scripts of packages, wherever they lie
 
 }  // namespace
 
 result<void> keep_needed_rights() {
     for (unsigned right = 0; right <= CAP_LAST_CAP; ++right)
-        if ((needed & bit(right)) == 0) (void)::prctl(PR_CAPBSET_DROP, right, 0, 0, 0);
+        if ((kept_rights & bit(right)) == 0) (void)::prctl(PR_CAPBSET_DROP, right, 0, 0, 0);
     __user_cap_header_struct head{_LINUX_CAPABILITY_VERSION_3, 0};
     std::array<__user_cap_data_struct, 2> sets{};
     if (::syscall(SYS_capget, &head, sets.data()) != 0) return fail(std::string("capget: ") + std::strerror(errno));
     for (std::size_t half = 0; half < sets.size(); ++half) {
-        auto kept = static_cast<std::uint32_t>(needed >> (32 * half));
+        auto kept = static_cast<std::uint32_t>(kept_rights >> (32 * half));
         sets[half].effective &= kept;
         sets[half].permitted &= kept;
         sets[half].inheritable = 0;

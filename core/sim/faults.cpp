@@ -151,7 +151,7 @@ void fault_source::stop_services(dice random) {
         auto back = when + random_.between(duration{1'000'000}, duration{15'000'000});
         bool machine = random_.chance(0.5);
         if (!all && each != name) continue;
-        world_.after(when, [w = &world_, each] { w->leave(each); });
+        world_.after(when, [w = &world_, each, machine] { w->leave(each, machine); });
         world_.after(back, [w = &world_, each, machine] {
             if (machine && w->daemon(each) == nullptr) w->power_off(each);
             machine ? w->power_on(each) : w->start_daemon(each);

@@ -297,7 +297,9 @@ void world::daemon_ends(machine& where) {
     where.inbox.clear();
 }
 
-void world::leave(const std::string& name) { deliver(at(name), node::leave{}); }
+void world::leave(const std::string& name, bool with_machine) {
+    deliver(at(name), node::leave{.with_machine = with_machine});
+}
 
 void world::start_daemon(const std::string& name) {
     auto& where = at(name);

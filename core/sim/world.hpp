@@ -82,7 +82,7 @@ public:
     [[nodiscard]] bool mended_if_unseen(const std::string& name, std::uint64_t entries) const;
     void crash_daemon(const std::string& name);
     // Like `systemctl stop` and `start`: the daemon ends when it says that it may, and the machine stays on.
-    void leave(const std::string& name);
+    void leave(const std::string& name, bool with_machine = false);
     void start_daemon(const std::string& name);
     // Installs software that reads entries up to this feature level (D2). A running daemon is not affected.
     void install(const std::string& name, std::uint32_t feature_level);

@@ -707,13 +707,24 @@ esac
         self.on("node2", "rm /run/closed; systemctl start gate")
         self.refused("node2", "systemctl is-active behind")
 
-    def test_a_forced_reboot_and_a_unit_that_is_ordered_after_the_cluster(self):
+    def test_forced_shutdowns_and_a_unit_that_is_ordered_after_the_cluster(self):
         self.form_with("late")
         self.assertNotIn("late", self.on("node1", "systemctl show -p After mainstay"))
-        self.on("node1", "systemctl reboot --force", check=False)
-        self.until("node2", "hactl history", "(boot 2.")
-        self.until("node2", "hactl explain db", "generation 2")
+        # systemd ends first, so the halt fails. This machine would never boot again by itself.
+        self.on("node1", "systemctl poweroff --force", check=False)
+        self.runs_on("node2", "db")
         self.until("node2", "curl -sf -m 1 10.77.0.100", "nginx")
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        # The same in an ordinary shutdown.
+        for node in self.machines.names:
+            self.machines.write(node, "/opt/stuck", '#!/bin/sh\ntest "$1" != stop\n', 0o755)
+        self.machines.write("node1", "/root/stuck.conf",
+                            "package_name stuck\nnode_name node2\nnode_name node1\nexternal_script /opt/stuck\n")
+        self.on("node1", "hactl package add stuck.conf")
+        self.runs_on("node2", "stuck")
+        self.on("node2", "systemctl poweroff", check=False)
+        self.runs_on("node1", "stuck")
+        self.assertIn("the machine of node node2 is being shut down", self.on("node1", "hactl history"))
 
     def test_a_restart_in_place_does_not_fail_the_package_that_needs_it(self):
         self.form_with("postgresql@15-main", "resource_restart 1\n")

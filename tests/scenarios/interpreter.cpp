@@ -142,7 +142,7 @@ void interpreter::command(const words& said) {
     if (verb == "power-off") return world().power_off(name);
     if (verb == "power-on") return world().power_on(name);
     if (verb == "crash") return world().crash_daemon(name);
-    if (verb == "leave") return world().leave(name);
+    if (verb == "leave" || verb == "shut-down") return world().leave(name, verb == "shut-down");
     if (verb == "start") return world().start_daemon(name);
     if (verb == "install") return world().install(name, static_cast<std::uint32_t>(std::stoul(said.at(2))));
     if (verb == "pause") return world().pause_daemon(name, time_of(said.at(2)));

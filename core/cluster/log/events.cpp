@@ -170,6 +170,8 @@ void apply(fold& at, const cluster_event& body) {
     if (body.event == "self_reset" && body.source.empty()) doubt_fence_after_reset(at.state, body.node);
     if (body.event == stopping_event && body.source.empty())
         note_that_it_stops(at.state, body.node, at.entry.origin_boot);
+    if (body.event == machine_stopping_event && body.source.empty())
+        note_that_machine_stops(at.state, body.node, at.entry.origin_boot);
     if (body.event == former_lease_event && !at.entry.origin) {
         at.state.lease_max = at.state.times().lease;
         at.state.member_timeout_max = at.state.times().member_timeout;
@@ -280,6 +282,10 @@ void describe(story& told, const cluster_event& body) {
                             detail_of(body, "target") + ": " + detail_of(body, "said"));
     if (body.event == stopping_event && body.source.empty())
         return told.say(body.event, body.severity, "the service of node " + told.node(body.node) + " is stopping");
+    if (body.event == machine_stopping_event && body.source.empty())
+        return told.say(
+            body.event, body.severity,
+            "the machine of node " + told.node(body.node) + " is being shut down, and a halt has failed there");
     if (body.event == former_lease_event && body.source.empty())
         return told.say(body.event, body.severity,
                         "the former, longer lease has run out: no failover waits for it any more");

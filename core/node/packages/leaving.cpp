@@ -77,6 +77,15 @@ bool leaving::nobody_leads(const view& now) const {
     return leaderless_since_ != never && now.at >= leaderless_since_ + now.times.member_timeout;
 }
 
+// The machine will not be there to repeat a failed halt, and it may never boot again. The others have to know that.
+bool leaving::has_to_say_machine_stops(const view& now) const {
+    return with_machine_ && is_halted(now) && cluster::is_shutting_down(now.state, now.self.id) &&
+           !cluster::machine_stops(now.state, now.self.id) &&
+           std::ranges::any_of(now.state.packages, [&now](const auto& item) {
+               return item.second.owner == now.self.id && cluster::has_failed_to_halt(item.second);
+           });
+}
+
 bool leaving::gives_up(turn& now, const packages& here) {
     if (told_ || now.lease.is_unbound(now)) return false;
     leaderless_since_ = now.raft.leader() || !now.state.formed() ? never : std::min(leaderless_since_, now.at);
@@ -85,6 +94,9 @@ bool leaving::gives_up(turn& now, const packages& here) {
     if (now.settled() && !is_halted(now) && !unsaid && now.ask.empty()) ask_for_halt(now, here, since_);
     if (has_to_say_it_stops(now) && now.ask.empty())
         now.ask.submit(now, cluster::cluster_event{now.self.id, "", cluster::stopping_event, "info", {}},
+                       now.self.name);
+    if (has_to_say_machine_stops(now) && now.ask.empty())
+        now.ask.submit(now, cluster::cluster_event{now.self.id, "", cluster::machine_stopping_event, "info", {}},
                        now.self.name);
     bool unheard = !is_halted(now) && now.at >= since_ + patience_;
     bool in_vain = nobody_leads(now) || unheard || now.replicated.stopped_applying();
@@ -104,8 +116,8 @@ bool leaving::has_waited_enough(const turn& now, bool all_halted) const {
     // A node that had no packages waits for no start elsewhere.
     bool moved = is_halted(now) && (idle_ ? cluster::stay_of(now.state, now.self.id) > cluster::stay::halting
                                           : node_is_empty(now.state, now.self.name));
-    if (moved && !has_to_say_it_stops(now) && !vote_is_awaited(now, quiet_since_) && !upgrade_is_awaited(now))
-        return true;
+    bool has_said_all = !has_to_say_it_stops(now) && !has_to_say_machine_stops(now);
+    if (moved && has_said_all && !vote_is_awaited(now, quiet_since_) && !upgrade_is_awaited(now)) return true;
     bool nobody_waits = !now.state.nodes.contains(now.self.id) || now.replicated.stopped_applying() ||
                         (idle_ && mutated(mutation::leave_without_a_word));
     return all_halted && (is_ignored(now) || (nobody_waits && now.ask.empty()));

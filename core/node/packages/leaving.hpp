@@ -9,7 +9,8 @@ namespace mainstay::node {
 class leaving {
 public:
     leaving() = default;
-    leaving(time_point at, duration patience, bool idle) : since_(at), patience_(patience), idle_(idle) {}
+    leaving(time_point at, const leave& asked, bool idle)
+        : since_(at), patience_(asked.patience), with_machine_(asked.with_machine), idle_(idle) {}
 
     // Asks the cluster to move the packages. True, once, if that is in vain and they have to be halted here.
     [[nodiscard]] bool gives_up(turn& now, const packages& here);
@@ -17,15 +18,17 @@ public:
     void finish(turn& now, const packages& here);
     [[nodiscard]] time_point deadline(const view& now) const;
 
-    MAINSTAY_FIELDS(since_, patience_, idle_, leaderless_since_, quiet_since_, alone_, told_)
+    MAINSTAY_FIELDS(since_, patience_, with_machine_, idle_, leaderless_since_, quiet_since_, alone_, told_)
 
 private:
     void finish_detached(turn& now, const packages& here);
     [[nodiscard]] bool has_waited_enough(const turn& now, bool all_halted) const;
+    [[nodiscard]] bool has_to_say_machine_stops(const view& now) const;
     [[nodiscard]] bool nobody_leads(const view& now) const;
 
     time_point since_;
     duration patience_{0};
+    bool with_machine_ = false;
     bool idle_ = false;  // nothing was active here when it was told
     time_point leaderless_since_ = never;
     time_point quiet_since_ = never;  // nothing is active here since then
