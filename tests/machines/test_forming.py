@@ -268,11 +268,14 @@ class Forming(MachinesCase):
         self.machines.boot("node1")
         self.until("node2", "hactl status", "any one of 2 nodes")
         self.on("node3", "systemctl stop mainstay-arbitrator")
-        self.until("node2", "hactl status", "does not answer node2")
-        self.on("node1", "systemctl restart mainstay")
-        self.until("node1", "hactl status", "node1 has no vote until an arbitrator answers")
+        # The reload is refused also before the arbitrator's alarm.
+        self.on("node1", "systemctl stop mainstay")
+        self.on("node1", "sleep 3; systemctl start mainstay")  # pace: the last answer gets old
+        self.until("node2", "hactl status", "2/2 nodes")
         self.refused("node2", "systemctl reload mainstay")
         self.until("node2", "journalctl -u mainstay", "has the only vote")
+        self.until("node2", "hactl status", "does not answer node2")
+        self.until("node1", "hactl status", "node1 has no vote until an arbitrator answers")
         self.on("node1", "systemctl reload mainstay")
         self.until("node1", "hactl status", "node1 has no vote until an arbitrator answers")
         self.on("node3", "systemctl start mainstay-arbitrator")

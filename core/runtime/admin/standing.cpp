@@ -60,6 +60,9 @@ node_id node_without_vote(const node::node& core) {
     const auto& arbitrators = state.config.cluster.arbitrators;
     if (!voter || arbitrators.empty() || core.log().active().back().set.voters.size() != 1) return {};
     auto is_lost = [&](const auto& one) {
+        // The voter asks every second, so it knows this long before the alarm.
+        const auto asked = core.arbiters().find(one.name);
+        if (voter == core.self() && asked != core.arbiters().end()) return !asked->second.has_just_answered(boot_now());
         return state.alarms.contains(cluster::arbitrator_alarm(one.name, state.node_name(voter)));
     };
     if (!std::ranges::all_of(arbitrators, is_lost)) return {};
