@@ -48,19 +48,23 @@ void world::transmit(machine& from, machine& to, const bytes& data, carried what
             // A late word of its former life says nothing of this one. Nor is one that took longer than T a sign of
             // life.
             bool in_time = to.daemon && delay <= to.daemon->times().member_timeout;
-            if (from.daemon_life == sender && in_time && what != carried::machine_lives) note_hearing(to, from);
+            if (from.daemon_life == sender && in_time && what != carried::machine_lives)
+                note_hearing(to, from, what == carried::beat);
             deliver(to, node::datagram{"net", std::move(data), from.name});
         });
     }
 }
 
-void world::note_hearing(machine& where, const machine& from) {
+void world::note_hearing(machine& where, const machine& from, bool is_beat) {
     if (!where.daemon || now_ < where.paused_until) return;
     // A machine whose disk was lost is no member until it is taken in again: its old life is as silent as ever.
     if (!from.daemon || !from.daemon->state().formed()) return;
     auto& known = where.hears[from.name];
     if (now_ - known.last > where.daemon->times().member_timeout / 2) known.since = now_;
     known.last = now_;
+    if (!is_beat) return;
+    if (now_ - known.last_beat > where.daemon->times().member_timeout) known.beats_back = now_;
+    known.last_beat = now_;
 }
 
 void world::act(machine& where, const node::send& item) {

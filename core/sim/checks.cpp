@@ -336,6 +336,9 @@ void world::check_may_fence(const machine& where, const std::string& target) {
             return count("mark_fence_deaf");
         // It hears again for a moment only, and its word of that is still on the way.
         if (now_ - us->second.since <= limit / 2) return count("mark_fence_deaf");
+        // Only beats carry a time. Without a beat for member_timeout, a node takes our other messages for late.
+        bool missed_beats = now_ - us->second.last_beat > limit || now_ - us->second.beats_back <= limit / 2;
+        if (missed_beats && !where.daemon->log().leader()) return count("mark_fence_deaf");
     }
     auto own = where.hears.find(target);
     bool hears_it =

@@ -80,6 +80,8 @@ struct world::machine {
     struct hearing {
         duration since{0};
         duration last{0};
+        duration last_beat{0};
+        duration beats_back{0};  // when a beat ended a time of more than member_timeout without one
     };
     std::map<std::string, hearing> hears;  // by sender: how long it has been heard without a gap of member_timeout
 

@@ -303,7 +303,7 @@ private:
     void check_neighbours(const std::map<std::string, std::string>& owners);
     bool may_ignore(const std::string& one, const std::string& other);
     void say_that_machine_lives(machine& where);
-    void note_hearing(machine& where, const machine& from);
+    void note_hearing(machine& where, const machine& from, bool is_beat);
     void check_request_counted(const node::happened& item);
     void check_request_answered(const node::admin_done& item);
     void check_beat(machine& where, const bytes& data);
