@@ -69,7 +69,11 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
                    now.start_by.when > now.switching_by.when) {
             end = "it ended with the lease of " + state.node_name(now.owner) + ", and ";
         } else if (now.failed && now.start_by.when > now.switching_by.when) {
-            end = "it has failed on " + state.node_name(now.owner) + " (hactl history says why), and ";
+            // A fence that hits another machine also ends a package, which is not at fault then.
+            bool at_fault = now.node_off.contains(now.owner) ||
+                            state.alarms.contains(cluster::subject_of(cluster::alarm_kind::package_failed, package));
+            end = (at_fault ? "it has failed on " : "it has ended on ") + state.node_name(now.owner) +
+                  " (hactl history says why), and ";
         }
         auto needed = config == nullptr ? std::string() : enabling_needs(state, *config);
         auto also = everywhere ? " and hactl package enable " + cluster::package_of(package) + " NODE" : std::string();
