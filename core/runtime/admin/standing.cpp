@@ -59,6 +59,7 @@ node_id node_without_vote(const node::node& core) {
     const auto voter = core.log().leader();
     const auto& arbitrators = state.config.cluster.arbitrators;
     if (!voter || arbitrators.empty() || core.log().active().back().set.voters.size() != 1) return {};
+    if (state.times().tie_break != cluster_config::tie::arbitrator) return {};  // nobody asks them
     auto is_lost = [&](const auto& one) {
         // The voter asks every second, so it knows this long before the alarm.
         const auto asked = core.arbiters().find(one.name);
