@@ -70,7 +70,8 @@ void node::take(turn& now, const input& item) {
                    [&](const store_silent&) { step_down_for_disk(now); },
                    [&](const leave& asked) {
                        if (!std::exchange(self_.leaves, true))
-                           leaving_.emplace(now.at, asked, active_packages().empty());
+                           leaving_.emplace(now.at, asked.patience, active_packages().empty());
+                       if (asked.with_machine && leaving_) leaving_->machine_stops_too();
                    },
                    [&](const ask_programs& asked) {
                        if (is_of_a_check(asked.paths)) fencing_.ask_devices_again();

@@ -36,15 +36,15 @@ private:
         return item.active() && (!cluster::has_failed_to_halt(item) || wanted || !stopped);
     }
 
-    // A machine that is shut down may never boot again, so only a fence ends the wait for it. If all machines are shut
-    // down, no node is left for the package, and a fence would only switch one of them on again.
+    // A machine that is shut down may never boot again, so only a fence ends the wait for it. If no other node can take
+    // the package, as when all are shut down, a fence would only switch that machine on again.
     [[nodiscard]] bool is_left_behind(const std::string& name, const package_state& item) const {
         const auto* config = state_.find_package(name);
         if (!item.active() || !item.switching || !cluster::machine_stops(state_, item.owner) || config == nullptr ||
             config->everywhere() || state_.halted)
             return false;
         return std::ranges::any_of(state_.candidates(name, *config),
-                                   [this](node_id id) { return state_.may_host(id); });
+                                   [&](node_id id) { return judge(state_, *config, item, id).eligible; });
     }
 
     [[nodiscard]] bool proof_is_awaited(node_id id, const cluster::node_state& node) const {

@@ -9,8 +9,9 @@ namespace mainstay::node {
 class leaving {
 public:
     leaving() = default;
-    leaving(time_point at, const leave& asked, bool idle)
-        : since_(at), patience_(asked.patience), with_machine_(asked.with_machine), idle_(idle) {}
+    leaving(time_point at, duration patience, bool idle) : since_(at), patience_(patience), idle_(idle) {}
+    // The shutdown of the machine may begin later than the stop of the service.
+    void machine_stops_too() { with_machine_ = true; }
 
     // Asks the cluster to move the packages. True, once, if that is in vain and they have to be halted here.
     [[nodiscard]] bool gives_up(turn& now, const packages& here);
