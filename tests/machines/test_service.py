@@ -180,6 +180,17 @@ class Service(MachinesCase):
         self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
         self.assertNotRegex(self.on("node2", "hactl history"), "fence|service_failed")
 
+    def test_a_detached_package_is_not_shown_as_detached_after_a_boot_without_a_leader(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "hactl cluster detach")
+        self.on("node2", "systemctl stop mainstay")
+        self.machines.cut_power("node1")
+        self.machines.boot("node1")
+        self.until("node1", "hactl status --check", "package web is lost")
+        self.assertIn("this machine has booted since its start", self.on("node1", "hactl status --json", check=False))
+        self.on("node2", "systemctl start mainstay")
+        self.until("node1", "curl -sf -m 1 10.77.0.100", "nginx")
+
     def test_a_node_is_not_halted_without_a_word_if_its_halt_would_fail(self):
         self.boot(1)
         self.machines.write("node1", "/root/p.conf", "package_name p\nexternal_script /opt/true\n")

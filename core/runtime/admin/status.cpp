@@ -363,15 +363,21 @@ private:
                                                : "; the cluster's log does not know that yet");
     }
 
+    // Without a leader the log does not learn of the boot. This node knows better.
+    [[nodiscard]] bool ended_with_former_boot(const cluster::package_state& item) const {
+        return item.active() && item.owner == core_.self() && item.owner_boot.machine < core_.boot().machine;
+    }
+
     // What ran there may run or not, and waits for a proof; or it ran here before this machine booted.
     [[nodiscard]] bool is_out_of_reach(const cluster::package_state& item) const {
-        if (item.owner == core_.self()) return item.owner_boot.machine < core_.boot().machine;
+        if (item.owner == core_.self()) return ended_with_former_boot(item);
         auto found = state_.nodes.find(item.owner);
         return found != state_.nodes.end() && found->second.status == node_status::lost;
     }
 
     // A halt that was asked for does not begin while the service of a detached node is stopped.
     [[nodiscard]] bool is_unwatched(const cluster::package_state& item) const {
+        if (ended_with_former_boot(item)) return false;
         return state_.is_detached(item.owner) && (item.phase == package_phase::running || is_out_of_reach(item));
     }
 
@@ -521,6 +527,10 @@ private:
         out["reason"] = end.empty() || item.phase == package_phase::halt_failed
                             ? policy::headline(state_, plan, instance, !is_fresh())
                             : end_text(end, instance);
+        if (ended_with_former_boot(item))
+            out["reason"] =
+                instance +
+                " does not run here, because this machine has booted since its start. Nothing starts without a leader";
         add_parts(instance, config, out);
         mark_starting_parts(instance, out);
         return out;
