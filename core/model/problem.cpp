@@ -88,6 +88,12 @@ std::string nearest_word(std::string_view word, std::span<const std::string_view
     return std::string(found);
 }
 
+std::string in_lower_case(std::string_view text) {
+    std::string out(text);
+    for (char& c : out) c = lower_letter(c);
+    return out;
+}
+
 bool is_one_slip(std::string_view written, std::string_view meant) {
     return !written.empty() && written.size() <= 64 && distance(written, meant) <= 1;
 }

@@ -39,6 +39,8 @@ void sort_by_position(problems& list, std::span<const std::string> files);
 // empty when none is near enough to be a typing error. Case is ignored.
 [[nodiscard]] std::string nearest_word(std::string_view word, std::span<const std::string_view> candidates);
 
+[[nodiscard]] std::string in_lower_case(std::string_view text);
+
 // True if the words differ by one letter (added, missing or changed), or by two swapped neighbours.
 [[nodiscard]] bool is_one_slip(std::string_view written, std::string_view meant);
 

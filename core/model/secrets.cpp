@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/limits.hpp"
+#include "model/problem.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/toolkit.hpp"
 
@@ -16,12 +17,6 @@ namespace {
 
 constexpr std::size_t shortest_secret = 4;  // a shorter one is part of too many other words
 constexpr auto nowhere = std::string_view::npos;
-
-std::string in_lower_case(std::string_view text) {
-    std::string out(text);
-    for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    return out;
-}
 
 // Only the end of a long word is read as a name, so that a user's line can't make the search slow.
 std::string name_at_end_of(std::string_view word) {

@@ -29,6 +29,16 @@ void check_unique(const std::vector<Item>& items, const std::string& keyword, co
     }
 }
 
+// Host names ignore case, so people and fencing devices may take one of these nodes for the other.
+void check_alike_nodes(const cluster_config& cluster, problems& found) {
+    std::map<std::string, std::string> seen;
+    for (const auto& node : cluster.nodes)
+        if (const auto& first = seen.emplace(in_lower_case(node.name), node.name).first->second; first != node.name)
+            add_warning(found, node.where, "node_name",
+                        "the names " + first + " and " + node.name +
+                            " differ only in case, so one node may be mistaken for the other");
+}
+
 // The nodes that need a proof of their death, and have neither a fencing device nor a watchdog.
 std::vector<const node_config*> unfenced_nodes(const cluster_config& cluster) {
     std::vector<const node_config*> list;
@@ -295,6 +305,7 @@ void check_cluster(const configuration& config, problems& found) {
         return;
     }
     check_unique(cluster.nodes, "node_name", "node", found);
+    check_alike_nodes(cluster, found);
     check_unique(cluster.heartbeats, "heartbeat_name", "heartbeat link", found);
     check_unique(cluster.stonith, "stonith_name", "fencing device", found);
     check_unique(cluster.arbitrators, "arbitrator_name", "arbitrator", found);
