@@ -92,7 +92,8 @@ result<void> service::decide(const question& asked, const key_id& key, reply& ou
         out.problem = "the arbitrator was not told of any voter set of this cluster yet";
     }
     if (!out.problem.empty()) {
-        ++counts_.refused;
+        // A node that only tries its plugin names no cluster, and expects this answer.
+        if (request.cluster) ++counts_.refused;
         return {};
     }
     bool changed = fresh || rekeyed;

@@ -263,6 +263,7 @@ class Forming(MachinesCase):
 
     def test_two_guests_and_an_arbitrator_as_the_page_says(self):
         self.form_two_guests()
+        self.assertIn(" 0 refused", self.on("node1", "hactl arbitrator status 10.77.0.3"))
         self.machines.cut_power("node1")
         self.until("node2", "hactl history", "node node1 lost")
         self.machines.boot("node1")
