@@ -322,7 +322,7 @@ explanation explain(const cluster::state& state, const std::string& package, std
         one.text = found.reason;
         if (now.active() && node == now.owner) {
             one.verdict = candidate::verdict_type::here;
-            one.text = (owner_lost(state, now) || is_silent_detached(state, node) ? "last known as " : "") +
+            one.text = (past || owner_lost(state, now) || is_silent_detached(state, node) ? "last known as " : "") +
                        std::string(to_string(now.phase)) + " here, generation " + std::to_string(now.generation.value) +
                        ", started because: " + now.start_by.reason + "; proof: " + to_string(now.proof);
             one.since = now.phase_by.when;

@@ -182,12 +182,15 @@ class Service(MachinesCase):
 
     def test_a_detached_package_is_not_shown_as_detached_after_a_boot_without_a_leader(self):
         self.form_as_the_readme_says()
-        self.on("node1", "hactl cluster detach")
+        self.assertIn("does not start its packages again", self.on("node1", "hactl cluster detach"))
         self.on("node2", "systemctl stop mainstay")
         self.machines.cut_power("node1")
         self.machines.boot("node1")
         self.until("node1", "hactl status --check", "package web is lost")
         self.assertIn("this machine has booted since its start", self.on("node1", "hactl status --json", check=False))
+        explained = self.on("node1", "hactl explain web")
+        self.assertIn("It has booted since, so no package runs on it", explained)
+        self.assertIn("last known as running here", explained)
         self.on("node2", "systemctl start mainstay")
         self.until("node1", "curl -sf -m 1 10.77.0.100", "nginx")
 

@@ -115,8 +115,13 @@ verdict done(const waiting& now, const node_detach& asked) {
                                "detach stays in force. They start elsewhere only after: hactl node fence " +
                                node.name);
     }
-    return verdict::done((asked.node.empty() ? "the cluster" : "node " + asked.node) +
-                         " is detached: its packages run on, nobody watches them");
+    const std::string is_detached = " is detached: its packages run on, nobody watches them";
+    if (!asked.node.empty()) return verdict::done("node " + asked.node + is_detached);
+    // All detached nodes keep their votes, also when their service stops.
+    return verdict::done("the cluster" + is_detached +
+                         (now.state.detached.size() < 2 ? ""
+                                                        : ". While Mainstay is stopped on half of the nodes, a machine "
+                                                          "that reboots does not start its packages again"));
 }
 
 // ---- node_attach --------------------------------------------------------------------------------

@@ -28,7 +28,11 @@ json note_of_age(const admin_request& r) {
     if (is_led(core.look(boot_now())) || !r.state().formed()) return json::object();
     auto age = heard == time_point::min() ? std::string("before")
                                           : fmt::format("{} s ago", (boot_now() - heard).count() / 1'000'000);
-    return {{"stale", core.name() + " hears no leader; this is what it knew " + age}};
+    const auto logged = r.state().nodes.find(core.self());
+    const bool has_booted =
+        logged != r.state().nodes.end() && logged->second.boot && logged->second.boot.machine < core.boot().machine;
+    return {{"stale", core.name() + " hears no leader; this is what it knew " + age +
+                          (has_booted ? ". It has booted since, so no package runs on it" : "")}};
 }
 
 void answer_explanation(const admin_request& r, const result<std::string>& told) {
