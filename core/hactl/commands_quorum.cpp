@@ -27,8 +27,9 @@ exit_code show_proof(const context& c, const json& told) {
     auto package = text_of(told, "package");
     // What it waits for, it waits for because its node is lost.
     bool waits = !member(told, "waiting").empty();
+    bool is_past = waits || !text_of(told, "stale").empty();
     auto proof = text_of(told, "proof", "-") + (is_set(told, "weak") ? " (WEAK: nothing was proven)" : "");
-    c.to.line(fmt::format("{} {} {} on {}, generation {}: {}", package, waits ? "was last known as" : "is",
+    c.to.line(fmt::format("{} {} {} on {}, generation {}: {}", package, is_past ? "was last known as" : "is",
                           text_of(told, "phase", "-"), text_of(told, "node", "-"),
                           number_of(told, "generation").value_or(0),
                           waits ? "nothing proves yet that it has ended there" : "proof " + proof));

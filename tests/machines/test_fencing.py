@@ -80,6 +80,8 @@ class Fencing(MachinesCase):
         self.on("node1", "hactl node fence node2")
         self.machines.cut_power("node1")
         self.until("node2", "systemctl start mainstay; hactl status", "certify-down")
+        self.until("node2", "hactl proof web", "waits until a fencing device confirms that node1 is off")
+        self.until("node2", "hactl status", "eth0 hears nobody")
         said = self.refused("node2", "echo no | hactl cluster run --certify-down node1")
         self.assertIn("node1 was to switch this node off", said)
 

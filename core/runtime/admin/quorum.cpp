@@ -6,6 +6,7 @@
 
 #include "model/timing.hpp"
 #include "model/value.hpp"
+#include "node/peers/hearing.hpp"
 #include "runtime/admin/json_text.hpp"
 #include "runtime/clock.hpp"
 
@@ -57,7 +58,11 @@ json proven(const node::node& core, const std::string& package) {
     out["weak"] = weak;
     // Which of D5's proofs are being waited for while the owner is lost.
     auto owner = state.nodes.find(item.owner);
-    bool waiting = item.active() && owner != state.nodes.end() && owner->second.status != cluster::node_status::up;
+    // Without a leader nobody writes the loss down.
+    const auto now = core.look(boot_now());
+    const bool is_missed = !is_led(now) && item.owner != core.self() && now.is_silent(item.owner);
+    bool waiting =
+        item.active() && owner != state.nodes.end() && (owner->second.status != cluster::node_status::up || is_missed);
     out["waiting"] = json::array();
     if (waiting) {
         out["waiting"].push_back("node " + owner->second.name + " says that it halted the package");

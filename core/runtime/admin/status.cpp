@@ -265,7 +265,7 @@ private:
                         {"loss_percent", loss}});
         if (own && link.local_fault) list.back()["text"] = link.text;
         if (!was_heard && !link.local_fault && has_just_begun_on(link)) list.back()["too_early"] = true;
-        if (own && !up && !link.local_fault && is_fresh() && cluster::nodes_up(state_) == 1)
+        if (own && !up && !link.local_fault && (!is_fresh() || cluster::nodes_up(state_) == 1))
             list.back()["alone"] = true;
     }
 
