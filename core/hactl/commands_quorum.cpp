@@ -19,17 +19,16 @@ using json = nlohmann::json;
 
 std::string whole_millis(std::int64_t us) { return fmt::format("{} ms", us / 1000); }
 
-exit_code show_proof(const context& c, const json& told) {
+exit_code show_proof(const context& c, const json& told, bool is_stale) {
     if (const auto& instances = member(told, "instances"); !instances.empty()) {
-        for (const auto& item : instances) show_proof(c, item);
+        for (const auto& item : instances) show_proof(c, item, is_stale);
         return exit_code::done;
     }
     auto package = text_of(told, "package");
     // What it waits for, it waits for because its node is lost.
     bool waits = !member(told, "waiting").empty();
-    bool is_past = waits || !text_of(told, "stale").empty();
     auto proof = text_of(told, "proof", "-") + (is_set(told, "weak") ? " (WEAK: nothing was proven)" : "");
-    c.to.line(fmt::format("{} {} {} on {}, generation {}: {}", package, is_past ? "was last known as" : "is",
+    c.to.line(fmt::format("{} {} {} on {}, generation {}: {}", package, waits || is_stale ? "was last known as" : "is",
                           text_of(told, "phase", "-"), text_of(told, "node", "-"),
                           number_of(told, "generation").value_or(0),
                           waits ? "nothing proves yet that it has ended there" : "proof " + proof));
@@ -161,7 +160,8 @@ reply<json> fence_as_planned(const context& c, const std::string& node, const js
 }  // namespace
 
 exit_code proof(context& c) {
-    return read(c, "proof", {{"package", c.given.words.at(0)}}, [&c](const json& told) { return show_proof(c, told); });
+    return read(c, "proof", {{"package", c.given.words.at(0)}},
+                [&c](const json& told) { return show_proof(c, told, !text_of(told, "stale").empty()); });
 }
 
 exit_code timing(context& c) {

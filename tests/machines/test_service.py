@@ -189,7 +189,7 @@ class Service(MachinesCase):
         self.until("node1", "hactl status --check", "package web is lost")
         self.assertIn("this machine has booted since its start", self.on("node1", "hactl status --json", check=False))
         explained = self.on("node1", "hactl explain web")
-        self.assertIn("It has booted since, so no package runs on it", explained)
+        self.assertIn("No package runs on it, because it has booted", explained)
         self.assertIn("last known as running here", explained)
         self.on("node2", "systemctl start mainstay")
         self.until("node1", "curl -sf -m 1 10.77.0.100", "nginx")

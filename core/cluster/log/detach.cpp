@@ -119,9 +119,10 @@ verdict done(const waiting& now, const node_detach& asked) {
     if (!asked.node.empty()) return verdict::done("node " + asked.node + is_detached);
     // All detached nodes keep their votes, also when their service stops.
     return verdict::done("the cluster" + is_detached +
-                         (now.state.detached.size() < 2 ? ""
-                                                        : ". While Mainstay is stopped on half of the nodes, a machine "
-                                                          "that reboots does not start its packages again"));
+                         (now.state.detached.size() < 2
+                              ? ""
+                              : ". While Mainstay is stopped on half of the voters, a machine "
+                                "that reboots does not start its packages again"));
 }
 
 // ---- node_attach --------------------------------------------------------------------------------

@@ -88,7 +88,10 @@ result<json> explained(const cluster::state& state, const explain_question& aske
     if (!asked.node.empty() && out["instances"].empty())
         return fail("node " + asked.node + " is not in the node list of package " + asked.package);
     out["text"] = asked.package + " runs on its nodes at once: on " + std::to_string(running) + " of " +
-                  std::to_string(out["instances"].size()) + (asked.at ? " at that time" : " now");
+                  std::to_string(out["instances"].size()) +
+                  (asked.at     ? " at that time"
+                   : asked.past ? ", as last known"
+                                : " now");
     if (asked.at) out["at"] = asked.at->us;
     return out;
 }

@@ -32,7 +32,7 @@ json note_of_age(const admin_request& r) {
     const bool has_booted =
         logged != r.state().nodes.end() && logged->second.boot && logged->second.boot.machine < core.boot().machine;
     return {{"stale", core.name() + " hears no leader; this is what it knew " + age +
-                          (has_booted ? ". It has booted since, so no package runs on it" : "")}};
+                          (has_booted ? ". No package runs on it, because it has booted and not joined yet" : "")}};
 }
 
 void answer_explanation(const admin_request& r, const result<std::string>& told) {

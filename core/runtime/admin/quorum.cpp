@@ -6,6 +6,7 @@
 
 #include "model/timing.hpp"
 #include "model/value.hpp"
+#include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "runtime/admin/json_text.hpp"
 #include "runtime/clock.hpp"
@@ -60,7 +61,9 @@ json proven(const node::node& core, const std::string& package) {
     auto owner = state.nodes.find(item.owner);
     // Without a leader nobody writes the loss down.
     const auto now = core.look(boot_now());
-    const bool is_missed = !is_led(now) && item.owner != core.self() && now.is_silent(item.owner);
+    const bool should_be_heard = item.owner != core.self() && beat_to_each_other(now, core.self(), item.owner) &&
+                                 now.at >= now.clock.started_at + now.times.member_timeout;
+    const bool is_missed = !is_led(now) && should_be_heard && now.is_silent(item.owner);
     bool waiting =
         item.active() && owner != state.nodes.end() && (owner->second.status != cluster::node_status::up || is_missed);
     out["waiting"] = json::array();

@@ -528,9 +528,8 @@ private:
                             ? policy::headline(state_, plan, instance, !is_fresh())
                             : end_text(end, instance);
         if (ended_with_former_boot(item))
-            out["reason"] =
-                instance +
-                " does not run here, because this machine has booted since its start. Nothing starts without a leader";
+            out["reason"] = instance + " does not run here, because this machine has booted since its start" +
+                            (is_fresh() ? "" : ". This node starts nothing without a leader");
         add_parts(instance, config, out);
         mark_starting_parts(instance, out);
         return out;
