@@ -68,6 +68,9 @@ private:
     [[nodiscard]] std::string why_others_stay_down(cluster::state& after, const plan& made,
                                                    const std::set<node_id>& left,
                                                    const std::set<std::string>& moving) const;
+    [[nodiscard]] std::string why_not_after_halts(cluster::state& after, const std::set<std::string>& halted,
+                                                  const std::set<node_id>& left,
+                                                  const std::set<std::string>& moving) const;
     [[nodiscard]] std::string why_not_there(const plan& made, const subject& item) const;
     [[nodiscard]] bool cut(node_id node, const std::string& subnet) const;
     void cut_subnets(cluster::state& after, const std::set<node_id>& left, std::set<std::string>& moving) const;

@@ -189,10 +189,20 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
 std::string examiner::why_others_stay_down(cluster::state& after, const plan& made, const std::set<node_id>& left,
                                            const std::set<std::string>& moving) const {
     if (!as_it_is_) as_it_is_.emplace(state_);
-    auto halted = restarted_in(made, *as_it_is_);
+    const auto restarted = restarted_in(made, *as_it_is_);
+    auto halted = restarted;
     for (const auto& item : made.all())
         if (item.may_stay() && item.where != item.here && node_without_fault(item.name()) == item.here)
             halted.insert(item.name());
+    // A package halts as soon as one that it needs is lost. Others make room only after the proof, and by then they may
+    // not have to: they can keep the room that this one has left.
+    if (!restarted.empty() && halted != restarted)
+        if (auto why = why_not_after_halts(after, restarted, left, moving); !why.empty()) return why;
+    return why_not_after_halts(after, halted, left, moving);
+}
+
+std::string examiner::why_not_after_halts(cluster::state& after, const std::set<std::string>& halted,
+                                          const std::set<node_id>& left, const std::set<std::string>& moving) const {
     if (halted.empty()) return {};
     for (const auto& name : halted) {
         if (!cluster::why_halt_fails(state_, name).empty()) return name + " would have to halt, and that would fail";
