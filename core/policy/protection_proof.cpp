@@ -119,9 +119,19 @@ bool examiner::works_against(const stonith_device& device, node_id target, const
     if (now_.devices_changed.contains(device.name) || has_failed(device) ||
         cluster::needs_another_test(state_, device.name, target))
         return false;
+    auto fails_from = [&](node_id id) {
+        return cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));
+    };
+    // Only failures are reported. Where others fail, the silence of a node that has just joined says nothing yet.
+    auto may_not_have_told = [&](node_id id) {
+        const auto logged = state_.nodes.find(id);
+        if (id == now_.self || logged == state_.nodes.end()) return false;
+        const duration age{now_.at.us - logged->second.status_by.when.us};
+        return age.count() >= 0 && age < device.timeout && std::ranges::any_of(now_.present, fails_from);
+    };
     return std::any_of(askers.begin(), askers.end(), [&](node_id id) {
         if (id == target || (id == now_.self && now_.devices_unseen.contains(device.name))) return false;
-        return !cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));
+        return !fails_from(id) && !may_not_have_told(id);
     });
 }
 
