@@ -7,7 +7,7 @@ foreach(package ${CPACK_PACKAGE_FILES})
     cd "$0.open"
     name=$(sed -n 's/^Package: //p' DEBIAN/control)
     rm -f DEBIAN/triggers
-    packing="-Zxz -z1"
+    packing="-Zgzip -z6"  # 1 MB more than xz, but unpacked four times as fast. lintian refuses zstd
     if [ "$name" != "${name%-dbgsym}" ]; then
       mkdir -p usr/share/doc
       ln -s "${name%-dbgsym}" "usr/share/doc/$name"

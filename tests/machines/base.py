@@ -12,7 +12,8 @@ PACKAGES = ["systemd", "systemd-sysv", "dbus", "iproute2", "iputils-ping", "iput
             "e2fsprogs"]
 # These took a quarter of the tests' processor time. Each call of ipmitool reads the names of 60,000 vendors, and each
 # reload of systemd runs all generators.
-IDLE_GENERATORS = "cryptsetup debug getty gpt-auto hibernate-resume integritysetup run system-update veritysetup"
+IDLE_GENERATORS = ("cryptsetup debug getty gpt-auto hibernate-resume integritysetup rc-local run system-update "
+                   "veritysetup")
 LIGHTER = ("sed -i '100,$d' usr/share/misc/enterprise-numbers.txt; rm etc/apt/apt.conf.d/70debconf; "
            f"for name in {IDLE_GENERATORS}; do rm usr/lib/systemd/system-generators/systemd-$name-generator; done")
 # nginx starts at boot, as in Debian. PostgreSQL does not, because it would make every boot slow.

@@ -22,6 +22,8 @@ import sys
 import time
 import urllib.parse
 
+PSQL = "/usr/lib/postgresql/15/bin/psql"  # the one in the PATH is a Perl script, which costs more than the query
+
 
 class Record:
     def __init__(self, gap_ms):
@@ -111,7 +113,7 @@ def web(record, url, pace_s):
 
 def insert(address, number, limit_s):
     """The answering server's `NODE GENERATION`, None when the row was not acknowledged."""
-    command = ["psql", f"host={address} user=postgres dbname=postgres connect_timeout=2", "-XAtqc",
+    command = [PSQL, f"host={address} user=postgres dbname=postgres connect_timeout=2", "-XAtqc",
                f"insert into kept values ({number}) returning current_setting('cluster_name')"]
     try:
         run = subprocess.run(command, capture_output=True, text=True, timeout=limit_s, stdin=subprocess.DEVNULL)
