@@ -221,7 +221,8 @@ std::vector<std::string> status_hints(const admin_backend& backend, const std::v
 std::string upgrade_hint() {
     std::error_code unknown;
     if (!std::filesystem::read_symlink("/proc/self/exe", unknown).string().ends_with(" (deleted)")) return {};
-    return "mainstayd was replaced on this node, and the former one still runs. Install the package again, or see "
+    return "mainstayd was replaced on this node, and the former one still runs. Install the package again with "
+           "--reinstall, or see "
            "\"Upgrading\" in the manual";
 }
 
