@@ -180,6 +180,10 @@ void node::applied(turn& now, const applied_entry& done, bool replay) {
 }
 
 void node::times_are_new() {
+    // The last beat of a lost node may be younger than the new timeout. That must not bring the node back.
+    if (const auto former = clock_.times.member_timeout; state().times().member_timeout > former)
+        for (const auto& [id, item] : state().nodes)
+            if (item.status != cluster::node_status::up) peers_.keep_silent(id, clock_.at.now, former);
     clock_.take_times(state().times(), state().applied);
     replica_.raft().set_timing(clock_.of_raft());
 }
