@@ -8,6 +8,7 @@
 #include "base/mutation.hpp"
 #include "node/lead/members.hpp"
 #include "node/peers/audience.hpp"
+#include "node/peers/hearing.hpp"
 #include "node/waiting.hpp"
 
 namespace mainstay::node {
@@ -179,11 +180,20 @@ void node::applied(turn& now, const applied_entry& done, bool replay) {
     if (!cluster::is_off_at_once(now.state, *result)) fencing_.ask_devices_again();
 }
 
+// The last beat of a lost node, or its last echo, may be younger than the longer timeout.
+void node::keep_lost_nodes_lost(duration longer) {
+    const auto now = look();
+    for (const auto& [id, item] : state().nodes) {
+        const bool is_lost = item.status == cluster::node_status::lost || item.status == cluster::node_status::fenced;
+        if (!is_lost || id == self_.id || peers_.find(id) == nullptr) continue;
+        if (is_deaf(now, id)) peers_.keep_deaf(id, peers_.echoed(id, self_.id, self_.boot));
+        if (now.is_silent(id)) peers_.keep_silent(id, longer + std::chrono::milliseconds(1));
+    }
+}
+
 void node::times_are_new() {
-    // The last beat of a lost node may be younger than the new timeout. That must not bring the node back.
-    if (const auto former = clock_.times.member_timeout; state().times().member_timeout > former)
-        for (const auto& [id, item] : state().nodes)
-            if (item.status != cluster::node_status::up) peers_.keep_silent(id, clock_.at.now, former);
+    if (const auto newer = state().times().member_timeout; newer > clock_.times.member_timeout)
+        keep_lost_nodes_lost(newer);
     clock_.take_times(state().times(), state().applied);
     replica_.raft().set_timing(clock_.of_raft());
 }

@@ -86,6 +86,7 @@ private:
     bool apply_committed(turn& now, bool replay);
     void applied(turn& now, const applied_entry& done, bool replay);
     void configuration_is_new(turn& now);
+    void keep_lost_nodes_lost(duration longer);
     void times_are_new();
     void slow_down(const view& now);
     void begin_log(const consensus::durable_state& stored);

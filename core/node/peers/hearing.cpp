@@ -62,8 +62,9 @@ bool is_deaf(const view& now, node_id other, duration more) {
     auto patience = 2 * now.times.member_timeout + more;
     if (other == now.self.id || known == nullptr || now.is_silent(other)) return false;
     if (!beat_to_each_other(now, now.self.id, other)) return false;
-    auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since,
-                           now.heard.echoed(other, now.self.id, now.self.boot)});
+    const auto echo = now.heard.echoed(other, now.self.id, now.self.boot);
+    if (known->deaf_with_echo == echo) patience = more;
+    auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since, echo});
     // A node with an old configuration ignores the beats of a newer node, until that one leads and sends it the log.
     if (now.raft.leads() && now.raft.confirmed_by(other).value > 0) since = std::max(since, now.raft.elected_at());
     return now.at - since > patience;

@@ -16,12 +16,12 @@ bool peers::heard(node_id from, boot_id boot, const std::string& link, time_poin
         known.since = now;
     }
     known.boot = boot;
-    if (known.heard == time_point::min() || now - known.heard > gap) known.steady = now;
+    const bool was_silent = std::exchange(known.silent_for, {}).count() > 0;
+    if (was_silent || known.heard == time_point::min() || now - known.heard > gap) known.steady = now;
     // A switch may restart in less than a long member_timeout. A busy machine may miss a few beats of a short one.
     constexpr duration outage_min{2'000'000};
     if (known.steady == now || now - known.heard > std::max(gap * 3 / 8, outage_min)) known.resumed = now;
     known.heard = now;
-    known.stays_silent = false;
     known.links[link] = now;
     if (link != relay_link) known.heard_direct = now;
     return true;
@@ -54,11 +54,6 @@ sender_clock* peers::clock_of(node_id from, boot_id boot) {
 
 void peers::measure_clocks_anew() {
     for (auto& [node, known] : peers_) known.clock.measure_anew();
-}
-
-void peers::keep_silent(node_id node, time_point now, duration limit) {
-    if (auto found = peers_.find(node); found != peers_.end())
-        found->second.stays_silent = silent(node, {}, now, limit);
 }
 
 void peers::told_lineage(node_id from, bool ours, time_point now) {
@@ -99,8 +94,8 @@ const peer* peers::find(node_id node) const {
 
 bool peers::silent(node_id node, boot_id boot, time_point now, duration limit) const {
     const auto* known = find(node);
-    return known == nullptr || known->boot < boot || known->heard == time_point::min() || known->stays_silent ||
-           now - known->heard > limit;
+    return known == nullptr || known->boot < boot || known->heard == time_point::min() ||
+           known->silent_for.count() > 0 || now - known->heard > limit;
 }
 
 time_point peers::echoed(node_id node, node_id self, boot_id own) const {
@@ -135,8 +130,8 @@ std::vector<heard_entry> peers::entries(time_point now, duration direct_limit) c
     list.reserve(peers_.size());
     for (const auto& [node, known] : peers_) {
         if (known.echo == time_point::min()) continue;
-        auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - known.heard).count();
-        if (known.stays_silent) age = age_max_ms;
+        auto age = std::chrono::duration_cast<std::chrono::milliseconds>(std::max(now - known.heard, known.silent_for))
+                       .count();
         list.push_back({node, known.boot, known.echo,
                         static_cast<std::uint32_t>(std::clamp<std::int64_t>(age, 0, age_max_ms)),
                         direct(node, now, direct_limit)});

@@ -37,14 +37,16 @@ struct peer {
     beat last;                                     // its newest beat
     time_point last_received = time_point::min();  // our clock
     sender_clock clock;
-    bool stays_silent = false;  // until its next datagram, however long member_timeout is
+    // The node was lost when member_timeout was raised. The longer limit alone does not bring it back.
+    duration silent_for{0};  // if not 0, it counts as silent for so long at least, until its next datagram
+    std::optional<time_point> deaf_with_echo;  // it counts as deaf while it repeats this echo
     // A beat has come from this peer within `limit`.
     [[nodiscard]] bool has_told(time_point now, duration limit) const {
         return last_received != time_point::min() && now - last_received <= limit;
     }
     MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, resumed, parted, outdated,
                     machine_lived, repeated, heard_direct, links, echo, echo_received, last, last_received, clock,
-                    stays_silent)
+                    silent_for, deaf_with_echo)
 };
 
 struct foreign_node {
@@ -78,8 +80,9 @@ public:
     // The clock of that life of the peer, or nullptr if that life is not the newest that was heard.
     [[nodiscard]] sender_clock* clock_of(node_id from, boot_id boot);
     void measure_clocks_anew();
-    // If the peer is silent by `limit`, no longer limit makes it heard again.
-    void keep_silent(node_id node, time_point now, duration limit);
+    // See peer::silent_for and peer::deaf_with_echo. The peer has to be known.
+    void keep_silent(node_id node, duration at_least) { peers_.at(node).silent_for = at_least; }
+    void keep_deaf(node_id node, time_point echo) { peers_.at(node).deaf_with_echo = echo; }
     void told_lineage(node_id from, bool ours, time_point now);
     // A beat in order; false when an equal or newer one was seen (another link's copy).
     bool beat_heard(node_id from, const beat& item, time_point sent, time_point now);
