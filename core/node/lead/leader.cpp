@@ -266,8 +266,9 @@ policy::view leader::look(const view& now, time_point& look_again) const {
             if (!silent) look_again = std::min(look_again, now.heard.find(id)->heard + limit + duration{1});
             if (grace) look_again = std::min(look_again, std::max(judge_after, together + duration{1}));
         }
-        if (const auto until =
-                silent && item.fence_asked_by.empty() ? port_is_awaited_until(now, id) : time_point::min();
+        if (const auto until = silent && item.fence_asked_by.empty()
+                                   ? std::max(port_is_awaited_until(now, id), boot_is_awaited_until(now, id))
+                                   : time_point::min();
             until > now.at)
             seen.fence_again[id] = std::max(seen.fence_again[id], until);
         const auto* known = now.heard.find(id);

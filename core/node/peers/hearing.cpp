@@ -147,6 +147,19 @@ time_point port_is_awaited_until(const view& now, node_id other) {
     return halts ? together + ports_differ : std::min(together + ports_differ, heard + now.times.lease);
 }
 
+time_point boot_is_awaited_until(const view& now, node_id other) {
+    constexpr duration boots_differ{60'000'000};
+    const auto own = now.state.nodes.find(now.self.id);
+    if (own == now.state.nodes.end() || own->second.status_by.reason != cluster::booted_reason ||
+        last_heard(now, other) != time_point::min())
+        return time_point::min();
+    // A node that was lost before this boot has had its time.
+    const auto& logged = now.state.nodes.at(other);
+    const bool was_lost =
+        logged.status != cluster::node_status::up && logged.status_by.when < own->second.status_by.when;
+    return was_lost ? time_point::min() : now.clock.started_at + boots_differ;
+}
+
 time_point daemon_is_awaited_until(const view& now, node_id other) {
     const auto* known = now.heard.find(other);
     if (known == nullptr || known->machine_lived <= known->heard) return time_point::min();

@@ -39,7 +39,7 @@ public:
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id)) out.push_back(unproven_hint(item.name));
         for (const auto& [id, item] : state_.nodes)
-            if (auto hint = late_port_hint(id, item); !hint.empty()) out.push_back(std::move(hint));
+            if (auto hint = late_node_hint(id, item); !hint.empty()) out.push_back(std::move(hint));
         if (auto hint = vote_hint(); !hint.empty()) out.push_back(std::move(hint));
         if (auto hint = lease_hint(); !hint.empty()) out.push_back(std::move(hint));
         for (auto& trouble : backend_.machine_troubles()) out.push_back(std::move(trouble));
@@ -94,11 +94,15 @@ private:
                ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
                "nodes keep time by NTP";
     }
-    [[nodiscard]] std::string late_port_hint(node_id id, const cluster::node_state& node) const {
+    [[nodiscard]] std::string late_node_hint(node_id id, const cluster::node_state& node) const {
         auto is_there = [id](const auto& each) { return each.second.active() && each.second.owner == id; };
         if (!is_fresh() || node.status != node_status::lost || !node.fence_asked_by.empty() ||
             state_.being_fenced(id) || std::none_of(state_.packages.begin(), state_.packages.end(), is_there))
             return {};
+        if (const auto boot = boot_is_awaited_until(core_.look(now_), id); boot > now_)
+            return node.name + " may still be booting, so its fence waits for about " +
+                   duration_text(std::chrono::ceil<std::chrono::seconds>(boot - now_)) +
+                   ". If it will not come back: hactl node fence " + node.name;
         const auto until = port_is_awaited_until(core_.look(now_), id);
         if (until <= now_) return {};
         return node.name +
