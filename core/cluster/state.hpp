@@ -252,8 +252,6 @@ inline constexpr const char* part_gone_event = "part_gone";
 inline constexpr const char* power_on_event = "powered_on";
 inline constexpr const char* power_on_failed_event = "power_on_failed";
 inline constexpr const char* tie_fence_failed_event = "tie_fence_failed";
-// The reason in `status_by` of a node whose machine has booted, and not only its daemon.
-inline constexpr const char* booted_reason = "booted";
 inline constexpr const char* stopping_event = "node_stopping";
 inline constexpr const char* machine_stopping_event = "machine_stopping";
 inline constexpr const char* lived_on_event = "lived_on";

@@ -186,7 +186,7 @@ void node::keep_lost_nodes_lost(duration longer) {
     for (const auto& [id, item] : state().nodes) {
         const bool is_lost = item.status == cluster::node_status::lost || item.status == cluster::node_status::fenced;
         if (!is_lost || id == self_.id || peers_.find(id) == nullptr) continue;
-        if (is_deaf(now, id)) peers_.keep_deaf(id, peers_.echoed(id, self_.id, self_.boot));
+        if (!hears_us(now, id)) peers_.keep_deaf(id, now.at);
         if (now.is_silent(id)) peers_.keep_silent(id, longer + std::chrono::milliseconds(1));
     }
 }

@@ -143,7 +143,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     node.kernel = body.kernel;
     if (first) current.remember_times();
     node.status = node_status::up;
-    node.status_by = {"cluster", body.when, new_machine ? booted_reason : "daemon restarted"};
+    node.status_by = {"cluster", body.when, new_machine ? "booted" : "daemon restarted"};
     // A node that was halted by its own orderly shutdown runs again when its daemon is back, as with cmrunnode at boot.
     bool orderly = node.halted && is_shutdown(node.halted_by.actor);
     if (orderly) node.halted = false;

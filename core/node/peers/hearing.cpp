@@ -62,16 +62,16 @@ bool is_deaf(const view& now, node_id other, duration more) {
     auto patience = 2 * now.times.member_timeout + more;
     if (other == now.self.id || known == nullptr || now.is_silent(other)) return false;
     if (!beat_to_each_other(now, now.self.id, other)) return false;
-    const auto echo = now.heard.echoed(other, now.self.id, now.self.boot);
-    if (known->deaf_with_echo == echo) patience = more;
-    auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since, echo});
+    auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since,
+                           now.heard.echoed(other, now.self.id, now.self.boot)});
     // A node with an old configuration ignores the beats of a newer node, until that one leads and sends it the log.
     if (now.raft.leads() && now.raft.confirmed_by(other).value > 0) since = std::max(since, now.raft.elected_at());
     return now.at - since > patience;
 }
 
 bool hears_us(const view& now, node_id other) {
-    return now.heard.echoed(other, now.self.id, now.self.boot) >= now.at - 2 * now.times.member_timeout;
+    const auto echo = now.heard.echoed(other, now.self.id, now.self.boot);
+    return echo >= now.at - 2 * now.times.member_timeout && echo > now.heard.find(other)->deaf_at;
 }
 
 // A node that a majority hears is spared, unless it has been deaf for longer than any lease. Then nothing runs there
@@ -149,15 +149,14 @@ time_point port_is_awaited_until(const view& now, node_id other) {
 
 time_point boot_is_awaited_until(const view& now, node_id other) {
     constexpr duration boots_differ{60'000'000};
-    const auto own = now.state.nodes.find(now.self.id);
-    if (own == now.state.nodes.end() || own->second.status_by.reason != cluster::booted_reason ||
-        last_heard(now, other) != time_point::min())
-        return time_point::min();
-    // A node that was lost before this boot has had its time.
+    if (last_heard(now, other) != time_point::min()) return time_point::min();
+    // The time counts from the entry in the log, so that all nodes and a new leader agree on it.
     const auto& logged = now.state.nodes.at(other);
-    const bool was_lost =
-        logged.status != cluster::node_status::up && logged.status_by.when < own->second.status_by.when;
-    return was_lost ? time_point::min() : now.clock.started_at + boots_differ;
+    const duration lost_for{logged.status == cluster::node_status::up ? 0 : now.wall.us - logged.status_by.when.us};
+    // A clock may be far behind after a power failure.
+    if (lost_for < -boots_differ) return now.clock.started_at + boots_differ;
+    // Whole seconds, because the leader decides anew whenever this time changes.
+    return std::chrono::ceil<std::chrono::seconds>(now.at + boots_differ - lost_for);
 }
 
 time_point daemon_is_awaited_until(const view& now, node_id other) {

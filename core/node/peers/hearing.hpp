@@ -28,8 +28,8 @@ inline constexpr duration ports_differ{10'000'000};
 // Until then `other` may only be waiting for its switch port: a majority has found each other again after an outage of
 // the network, and that node was not heard since. min() if there is no sign of that.
 [[nodiscard]] time_point port_is_awaited_until(const view& now, node_id other);
-// This machine has just booted, and no daemon that runs has heard that node. After a power failure it may only be
-// slower to boot, so its fence waits until this time. min() if it need not.
+// No daemon that runs has heard that node, as after a power failure of all. It may only be slower to boot, so its fence
+// waits until this time. min() if somebody has heard it.
 [[nodiscard]] time_point boot_is_awaited_until(const view& now, node_id other);
 // Until then `other` does not count as lost, because its machine says that only the daemon stands still (D9). min() if
 // it has not said so since it was last heard.

@@ -39,14 +39,14 @@ struct peer {
     sender_clock clock;
     // The node was lost when member_timeout was raised. The longer limit alone does not bring it back.
     duration silent_for{0};  // if not 0, it counts as silent for so long at least, until its next datagram
-    std::optional<time_point> deaf_with_echo;  // it counts as deaf while it repeats this echo
+    time_point deaf_at = time_point::min();  // only the echo of a later beat shows that it hears us
     // A beat has come from this peer within `limit`.
     [[nodiscard]] bool has_told(time_point now, duration limit) const {
         return last_received != time_point::min() && now - last_received <= limit;
     }
     MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, resumed, parted, outdated,
                     machine_lived, repeated, heard_direct, links, echo, echo_received, last, last_received, clock,
-                    silent_for, deaf_with_echo)
+                    silent_for, deaf_at)
 };
 
 struct foreign_node {
@@ -80,9 +80,9 @@ public:
     // The clock of that life of the peer, or nullptr if that life is not the newest that was heard.
     [[nodiscard]] sender_clock* clock_of(node_id from, boot_id boot);
     void measure_clocks_anew();
-    // See peer::silent_for and peer::deaf_with_echo. The peer has to be known.
+    // See peer::silent_for and peer::deaf_at. The peer has to be known.
     void keep_silent(node_id node, duration at_least) { peers_.at(node).silent_for = at_least; }
-    void keep_deaf(node_id node, time_point echo) { peers_.at(node).deaf_with_echo = echo; }
+    void keep_deaf(node_id node, time_point now) { peers_.at(node).deaf_at = now; }
     void told_lineage(node_id from, bool ours, time_point now);
     // A beat in order; false when an equal or newer one was seen (another link's copy).
     bool beat_heard(node_id from, const beat& item, time_point sent, time_point now);

@@ -99,6 +99,10 @@ private:
         if (!is_fresh() || node.status != node_status::lost || !node.fence_asked_by.empty() ||
             state_.being_fenced(id) || std::none_of(state_.packages.begin(), state_.packages.end(), is_there))
             return {};
+        const auto& cluster = state_.config.cluster;
+        if (cluster.fencing == cluster_config::fencing_mode::none || fence_levels(cluster, node.name).empty() ||
+            state_.is_detached(id))
+            return {};
         if (const auto boot = boot_is_awaited_until(core_.look(now_), id); boot > now_)
             return node.name + " may still be booting, so its fence waits for about " +
                    duration_text(std::chrono::ceil<std::chrono::seconds>(boot - now_)) +
