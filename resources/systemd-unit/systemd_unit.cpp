@@ -125,9 +125,7 @@ public:
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
         not_restored_.clear();
-        if (!systemd.let_cluster_stop(unit_))
-            host_.log(sdk::severity::warning,
-                      unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
+        systemd.let_cluster_stop(unit_);
         systemd.keep_empty_wholes(unit_);
         protect_from_clients(systemd, unit_);
         systemd.forget_failures(unit_);
@@ -541,6 +539,7 @@ private:
         for (const auto& [name, now] : family)
             if (name == unit_ || (now.active == "active" && is_server(systemd, name, now)))
                 restore_drop_ins(systemd, name);
+        follow_order(systemd, family);
         const auto parts = family.size() > 1 ? parts_of(systemd, unit_) : std::vector<std::string>();
         auto newest = std::pair{whole.active_since, unit_};
         auto doubt = doubt_about(systemd, unit_, family, parts);
@@ -571,7 +570,7 @@ private:
         if (!runs_here() || !not_restored_.insert(unit).second) return;
         try {
             if (!unit_manager::is_of_cluster(unit)) {
-                if (!systemd.let_cluster_stop(unit)) return;
+                systemd.let_cluster_stop(unit);
                 mark_unit(systemd, unit);
                 protect_from_clients(systemd, unit);
             }
@@ -580,6 +579,19 @@ private:
             not_restored_.erase(unit);
         } catch (const std::runtime_error& wrong) {
             host_.log(sdk::severity::warning, "the drop-ins of " + unit + " were not restored: " + wrong.what());
+        }
+    }
+
+    // A drop-in that can't be written is no failure of the unit.
+    void follow_order(unit_manager& systemd, const seen_parts& family) {
+        std::vector<std::string> active;
+        for (const auto& [name, now] : family)
+            if (now.active == "active") active.push_back(name);
+        try {
+            if (runs_here()) systemd.follow_order(active);
+        } catch (const std::runtime_error& wrong) {
+            host_.log(sdk::severity::warning,
+                      "the order of " + unit_ + " in a shutdown was not renewed: " + wrong.what());
         }
     }
 

@@ -50,8 +50,12 @@ void check(int code, const std::string& what, const sd_bus_error* told = nullptr
 }
 
 constexpr const char* order_drop_in = "50-mainstay.conf";
+constexpr const char* served_drop_in = "50-mainstay-served.conf";
 
 constexpr const char* stays_until_halt = "[Unit]\nBefore=mainstay.service\nIgnoreOnIsolate=yes\n";
+// For a unit that is ordered after Mainstay. The order above would close a cycle, and systemd might break that by
+// leaving out the stop of the cluster. Without the default dependencies a shutdown does not stop the unit itself.
+constexpr const char* stays_without_order = "[Unit]\nDefaultDependencies=no\nIgnoreOnIsolate=yes\n";
 
 std::filesystem::path drop_in_of(const std::string& unit, const std::string& name) {
     return "/run/systemd/system/" + unit + ".d/" + name;
@@ -62,6 +66,12 @@ bool has_text(const std::filesystem::path& file) {
     std::error_code wrong;
     auto size = std::filesystem::file_size(file, wrong);
     return !wrong && size > 0;
+}
+
+std::string text_of(const std::filesystem::path& file) {
+    std::string text;
+    std::getline(std::ifstream(file), text, '\0');
+    return text;
 }
 
 // The tree in which systemd tracks its units: version 2 alone, version 2 beside version 1, or version 1.
@@ -214,12 +224,26 @@ std::string unit_manager::start_alone(const std::string& unit, std::chrono::mill
 
 bool unit_manager::is_of_cluster(const std::string& unit) { return has_text(drop_in_of(unit, order_drop_in)); }
 
-bool unit_manager::let_cluster_stop(const std::string& unit) {
-    if (is_of_cluster(unit)) return true;
-    // The order would have a cycle, and systemd might break it by leaving out the stop of the cluster.
-    if (comes_after_cluster(unit)) return false;
-    add_drop_in(unit, order_drop_in, stays_until_halt);
-    return true;
+void unit_manager::let_cluster_stop(const std::string& unit) { keep_in_shutdown(unit, order_drop_in); }
+
+void unit_manager::keep_in_shutdown(const std::string& unit, const char* drop_in) {
+    const auto file = drop_in_of(unit, drop_in);
+    const std::string wanted = comes_after_cluster(unit) ? stays_without_order : stays_until_halt;
+    if (!has_text(file)) return add_drop_in(unit, drop_in, wanted);
+    if (text_of(file) == wanted) return;
+    std::ofstream(file, std::ios::trunc).close();  // add_drop_in() fills it, and reloads systemd
+    add_drop_in(unit, drop_in, wanted);
+}
+
+void unit_manager::follow_order(const std::vector<std::string>& units) {
+    // Mostly no other unit comes after Mainstay, and one question shows that.
+    const auto later = related(cluster_unit, {"Before"});
+    const bool may_be_later = std::ranges::any_of(later, [](const auto& name) { return name != "shutdown.target"; });
+    for (const auto& unit : units)
+        for (const char* drop_in : {order_drop_in, served_drop_in})
+            if (const auto text = text_of(drop_in_of(unit, drop_in));
+                !text.empty() && (may_be_later || text != stays_until_halt))
+                keep_in_shutdown(unit, drop_in);
 }
 
 void unit_manager::keep_empty_wholes(const std::string& unit) {
@@ -229,10 +253,7 @@ void unit_manager::keep_empty_wholes(const std::string& unit) {
             add_drop_in(whole, name, "[Unit]\nIgnoreOnIsolate=yes\n");
 }
 
-void unit_manager::keep_until_halt(const std::string& unit) {
-    constexpr const char* name = "50-mainstay-served.conf";
-    if (!has_drop_in(unit, name) && !comes_after_cluster(unit)) add_drop_in(unit, name, stays_until_halt);
-}
+void unit_manager::keep_until_halt(const std::string& unit) { keep_in_shutdown(unit, served_drop_in); }
 
 void unit_manager::add_drop_in(const std::string& unit, const std::string& name, const std::string& text) {
     auto file = drop_in_of(unit, name);

@@ -70,9 +70,10 @@ public:
     void forget_failures(const std::string& unit);
     void kill(const std::string& unit, int signal);
     // Makes systemd leave the unit alone at shutdown until the cluster has halted its packages in their order. This
-    // lasts until the next boot. Returns false for a unit that is ordered after Mainstay, because systemd stops it
-    // first.
-    bool let_cluster_stop(const std::string& unit);
+    // lasts until the next boot.
+    void let_cluster_stop(const std::string& unit);
+    // An administrator may order these running units after Mainstay at any time, also by enabling some other unit.
+    void follow_order(const std::vector<std::string>& units);
     // Debian's postgresql.service is only a name for its instances. If `systemctl isolate` stopped it, they would stop.
     void keep_empty_wholes(const std::string& unit);
     // The same order for the service of a socket. That may be down while its package runs, so it is not `of_cluster`.
@@ -109,6 +110,7 @@ private:
     [[nodiscard]] bool is_locked(const std::string& path);
     [[nodiscard]] bool has_ended(const std::string& path);
     [[nodiscard]] bool waits_for_cluster(const std::string& unit);
+    void keep_in_shutdown(const std::string& unit, const char* drop_in);
     [[nodiscard]] bool comes_after_cluster(const std::string& unit);
     struct job {
         std::string path;

@@ -726,6 +726,20 @@ esac
         self.runs_on("node1", "stuck")
         self.assertIn("the machine of node node2 is being shut down", self.on("node1", "hactl history"))
 
+    def test_another_unit_orders_a_running_one_after_the_cluster(self):
+        self.form_with("app1.2")  # it comes after multi-user.target, and so after all that is enabled
+        self.machines.write("node1", "/etc/systemd/system/exporter.service",
+                            UNITS["late"] + "[Install]\nWantedBy=multi-user.target\n")
+        order = "systemctl show -P After mainstay | grep -c app1.2"
+        for change, ordered in (("enable", "0"), ("disable", "1"), ("enable", "0")):
+            self.on("node1", f"systemctl {change} --now exporter")
+            self.until("node1", order, ordered)
+        self.on("node1", "systemctl poweroff", check=False)
+        self.runs_on("node2", "db")
+        history = self.on("node2", "hactl history")
+        self.assertIn("package db on node1: halted", history)
+        self.assertNotRegex(history, "service_failed|halt_exit|fence node1")
+
     def test_a_restart_in_place_does_not_fail_the_package_that_needs_it(self):
         self.form_with("postgresql@15-main", "resource_restart 1\n")
         self.machines.write("node1", "/root/app.conf", DB.replace("db", "app").replace("postgresql@15-main", "client") +
