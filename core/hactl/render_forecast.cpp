@@ -54,7 +54,7 @@ std::string packages(const json& forecast, const console& to) {
                       : interrupted                   ? text_of(member(item, "outage"), "text", "for good")
                       : is_set(item, "starting")      ? "still starts"
                       : after == "-" && before != "-" ? "for good"
-                      : after == "-"                  ? "-"
+                      : after == "-" || before == "-" ? "-"
                                                       : "none";
         bool lost = is_set(item, "halt_failed") || (interrupted && member(item, "outage").is_null());
         out.add({{{text_of(item, "name", "-")}},

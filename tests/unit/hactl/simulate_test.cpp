@@ -64,6 +64,11 @@ TEST_CASE("a package whose halt has failed does not look like one that runs") {
     CHECK(render_forecast(seen, console()).ends_with("halt failed\n\nNot up in the end:\n  f failed to halt\n"));
 }
 
+TEST_CASE("a package that is down already is not said to have no outage") {
+    const auto seen = json::parse(R"({"packages":[{"name":"web","before":null,"after":"n2"}]})");
+    CHECK(render_forecast(seen, console()).ends_with("web      -       n2     -\n"));
+}
+
 TEST_CASE("simulate: what happens, in the order of the command line") {
     auto run = run_command({"simulate",
                             "--fail-node",
