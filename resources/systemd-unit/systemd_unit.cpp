@@ -539,11 +539,12 @@ private:
         for (const auto& [name, now] : family)
             if (name == unit_ || (now.active == "active" && is_server(systemd, name, now)))
                 restore_drop_ins(systemd, name);
-        follow_order(systemd, family);
+        const auto stops_early = doubt_of_order(systemd, family);
         const auto parts = family.size() > 1 ? parts_of(systemd, unit_) : std::vector<std::string>();
         auto newest = std::pair{whole.active_since, unit_};
         auto doubt = doubt_about(systemd, unit_, family, parts);
         if (doubt.empty()) doubt = skipped_part(systemd, family, parts);
+        if (doubt.empty()) doubt = stops_early;
         // A doubt must not hide that the unit runs on a standby.
         auto told = [&](sdk::answer answer) {
             return doubt.empty() || !runs_here() ? answer : with_doubt(std::move(answer), doubt);
@@ -582,16 +583,19 @@ private:
         }
     }
 
-    // A drop-in that can't be written is no failure of the unit.
-    void follow_order(unit_manager& systemd, const seen_parts& family) {
+    // Also renews the drop-ins for a shutdown. One that can't be written is no failure of the unit.
+    [[nodiscard]] std::string doubt_of_order(unit_manager& systemd, const seen_parts& family) const {
         std::vector<std::string> active;
         for (const auto& [name, now] : family)
             if (now.active == "active") active.push_back(name);
         try {
-            if (runs_here()) systemd.follow_order(active);
+            const auto late = runs_here() ? systemd.follow_order(active) : "";
+            return late.empty() ? late
+                                : late +
+                                      " is ordered after mainstay.service, so a shutdown would end it before its halt. "
+                                      "systemctl show -p Before mainstay names the units that cause this order";
         } catch (const std::runtime_error& wrong) {
-            host_.log(sdk::severity::warning,
-                      "the order of " + unit_ + " in a shutdown was not renewed: " + wrong.what());
+            return "its order in a shutdown could not be renewed: " + std::string(wrong.what());
         }
     }
 

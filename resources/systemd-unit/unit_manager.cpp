@@ -54,8 +54,8 @@ constexpr const char* served_drop_in = "50-mainstay-served.conf";
 
 constexpr const char* stays_until_halt = "[Unit]\nBefore=mainstay.service\nIgnoreOnIsolate=yes\n";
 // For a unit that is ordered after Mainstay. The order above would close a cycle, and systemd might break that by
-// leaving out the stop of the cluster. Without the default dependencies a shutdown does not stop the unit itself.
-constexpr const char* stays_without_order = "[Unit]\nDefaultDependencies=no\nIgnoreOnIsolate=yes\n";
+// leaving out the stop of the cluster.
+constexpr const char* stops_first = "[Unit]\nIgnoreOnIsolate=yes\n";
 
 std::filesystem::path drop_in_of(const std::string& unit, const std::string& name) {
     return "/run/systemd/system/" + unit + ".d/" + name;
@@ -226,24 +226,34 @@ bool unit_manager::is_of_cluster(const std::string& unit) { return has_text(drop
 
 void unit_manager::let_cluster_stop(const std::string& unit) { keep_in_shutdown(unit, order_drop_in); }
 
-void unit_manager::keep_in_shutdown(const std::string& unit, const char* drop_in) {
+bool unit_manager::keep_in_shutdown(const std::string& unit, const char* drop_in) {
     const auto file = drop_in_of(unit, drop_in);
-    const std::string wanted = comes_after_cluster(unit) ? stays_without_order : stays_until_halt;
-    if (!has_text(file)) return add_drop_in(unit, drop_in, wanted);
-    if (text_of(file) == wanted) return;
-    std::ofstream(file, std::ios::trunc).close();  // add_drop_in() fills it, and reloads systemd
-    add_drop_in(unit, drop_in, wanted);
+    const bool is_kept = !comes_after_cluster(unit);
+    const std::string wanted = is_kept ? stays_until_halt : stops_first;
+    const auto former = text_of(file);
+    if (former == wanted) return is_kept;
+    if (!former.empty()) std::ofstream(file, std::ios::trunc).close();  // add_drop_in() fills it, and reloads systemd
+    try {
+        add_drop_in(unit, drop_in, wanted);
+    } catch (const std::runtime_error&) {
+        if (!former.empty()) std::ofstream(file) << former;  // so that the next look tries again
+        throw;
+    }
+    return is_kept;
 }
 
-void unit_manager::follow_order(const std::vector<std::string>& units) {
+std::string unit_manager::follow_order(const std::vector<std::string>& units) {
     // Mostly no other unit comes after Mainstay, and one question shows that.
     const auto later = related(cluster_unit, {"Before"});
     const bool may_be_later = std::ranges::any_of(later, [](const auto& name) { return name != "shutdown.target"; });
+    std::string first;
     for (const auto& unit : units)
-        for (const char* drop_in : {order_drop_in, served_drop_in})
-            if (const auto text = text_of(drop_in_of(unit, drop_in));
-                !text.empty() && (may_be_later || text != stays_until_halt))
-                keep_in_shutdown(unit, drop_in);
+        for (const char* drop_in : {order_drop_in, served_drop_in}) {
+            const auto text = text_of(drop_in_of(unit, drop_in));
+            if (text.empty() || (!may_be_later && text == stays_until_halt)) continue;
+            if (!keep_in_shutdown(unit, drop_in) && first.empty()) first = unit;
+        }
+    return first;
 }
 
 void unit_manager::keep_empty_wholes(const std::string& unit) {

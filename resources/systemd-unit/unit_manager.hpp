@@ -73,7 +73,8 @@ public:
     // lasts until the next boot.
     void let_cluster_stop(const std::string& unit);
     // An administrator may order these running units after Mainstay at any time, also by enabling some other unit.
-    void follow_order(const std::vector<std::string>& units);
+    // Returns one that is ordered so, and that a shutdown would stop before its halt; or empty.
+    [[nodiscard]] std::string follow_order(const std::vector<std::string>& units);
     // Debian's postgresql.service is only a name for its instances. If `systemctl isolate` stopped it, they would stop.
     void keep_empty_wholes(const std::string& unit);
     // The same order for the service of a socket. That may be down while its package runs, so it is not `of_cluster`.
@@ -110,7 +111,7 @@ private:
     [[nodiscard]] bool is_locked(const std::string& path);
     [[nodiscard]] bool has_ended(const std::string& path);
     [[nodiscard]] bool waits_for_cluster(const std::string& unit);
-    void keep_in_shutdown(const std::string& unit, const char* drop_in);
+    bool keep_in_shutdown(const std::string& unit, const char* drop_in);
     [[nodiscard]] bool comes_after_cluster(const std::string& unit);
     struct job {
         std::string path;

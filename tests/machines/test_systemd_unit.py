@@ -734,11 +734,13 @@ esac
         for change, ordered in (("enable", "0"), ("disable", "1"), ("enable", "0")):
             self.on("node1", f"systemctl {change} --now exporter")
             self.until("node1", order, ordered)
+            self.until("node1", "hactl status --check", "MAINSTAY OK" if ordered == "1" else "is ordered after")
         self.on("node1", "systemctl poweroff", check=False)
         self.runs_on("node2", "db")
+        self.runs_on("node2")
         history = self.on("node2", "hactl history")
-        self.assertIn("package db on node1: halted", history)
-        self.assertNotRegex(history, "service_failed|halt_exit|fence node1")
+        self.assertIn("package web on node1: halted", history)
+        self.assertNotRegex(history, "halt_exit|fence node1")
 
     def test_a_restart_in_place_does_not_fail_the_package_that_needs_it(self):
         self.form_with("postgresql@15-main", "resource_restart 1\n")
