@@ -583,7 +583,8 @@ private:
         }
     }
 
-    // Also renews the drop-ins for a shutdown. One that can't be written is no failure of the unit.
+    // This renews the drop-ins for a shutdown, and returns a warning if a unit would stop before its halt. If a drop-in
+    // can't be written, that is only a warning too, because the unit still serves.
     [[nodiscard]] std::string doubt_of_order(unit_manager& systemd, const seen_parts& family) const {
         std::vector<std::string> active;
         for (const auto& [name, now] : family)
