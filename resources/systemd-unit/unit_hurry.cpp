@@ -60,13 +60,16 @@ std::jthread hurry_when_late(std::string unit) {
         std::mutex mutex;
         std::unique_lock lock(mutex);
         std::condition_variable_any nobody;
-        while (
-            !nobody.wait_for(lock, stop, std::chrono::milliseconds(100), [&stop] { return stop.stop_requested(); })) {
+        constexpr std::chrono::steady_clock::duration shortest = std::chrono::milliseconds(100);
+        for (auto pause = shortest; !nobody.wait_for(lock, stop, pause, [&stop] { return stop.stop_requested(); });) {
+            const auto begun = std::chrono::steady_clock::now();
             try {
                 if (is_out_of_time()) kill_family(unit);
             } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch)
                 // The next round tries again, and the reset comes in any case.
             }
+            // systemd answers one question at a time, and the stop needs it too.
+            pause = std::max(shortest, 2 * (std::chrono::steady_clock::now() - begun));
         }
     });
 }

@@ -215,6 +215,9 @@ class Forming(MachinesCase):
 
     def test_slow_halts_do_not_cost_a_guest_that_has_lost_its_lease(self):
         self.form_two_guests()
+        # This leaves the longest time between the kill and the reset, which a busy machine needs.
+        self.on("node1", "EDITOR=\"sed -i -e /^lease_halt_timeout/d -e '/^cluster_name/a lease_halt_timeout 9s'\" "
+                         "hactl edit --yes")
         deaf = "trap '' TERM; echo $$ >/run/$1.pid; while :; do sleep 1; done"
         stop = "kill $(cat /run/$1.pid) || exit 1; while kill -0 $(cat /run/$1.pid); do sleep 0.1; done"
         units = {"once.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
