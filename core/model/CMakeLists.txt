@@ -64,3 +64,6 @@ mainstay_library(model
   syntax/written.cpp
   LINK mainstay_base)
 mainstay_small(mainstay_model)
+# Each node reads the whole configuration in the turn that applies it, and sends no new beat meanwhile.
+set_source_files_properties(syntax/keyword.cpp syntax/lexer.cpp syntax/parse.cpp PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS $<$<AND:$<CONFIG:RelWithDebInfo>,$<NOT:$<BOOL:${MAINSTAY_SANITIZE}>>>:-O2>)

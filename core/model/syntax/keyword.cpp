@@ -6,6 +6,7 @@ namespace mainstay::parsing {
 
 const keyword* find_keyword(std::span<const keyword> table, std::string_view name) {
     auto found = std::find_if(table.begin(), table.end(), [name](const keyword& k) {
+        if (name.empty() || k.name.front() != name.front()) return false;  // the cheapest test first
         if (k.name.back() != '*') return k.name == name;
         auto start = k.name.substr(0, k.name.size() - 1);
         return name.size() > start.size() && name.starts_with(start);
