@@ -37,7 +37,8 @@ struct datagram {
     bytes data;
     std::string peer{};          // the node that sent it, by the name that is sealed with it
     time_point arrived = never;  // at this machine, if that was before the turn that takes it
-    MAINSTAY_FIELDS(link, data, peer, arrived)
+    bool more_follow = false;    // another input comes at once, so the look at all packages can wait for that
+    MAINSTAY_FIELDS(link, data, peer, arrived, more_follow)
 };
 
 struct tick {

@@ -67,10 +67,11 @@ void node::step(const input& item, moment at) {
     check_lease(now);  // R6: after a pause this comes before anything else
     take(now, item);
     if (auto first = formation_.take_founding()) found(*first);
-    finish_turn(now);
+    const auto* got = std::get_if<datagram>(&item);
+    finish_turn(now, got == nullptr || !got->more_follow || leaving_);
 }
 
-void node::finish_turn(turn& now) {
+void node::finish_turn(turn& now, bool with_packages) {
     bool foreign = replica_.foreign_lineage() != 0;
     now.log.set_settled(now.settled());
     now.log.set_mute(foreign || now.raft.lost_end());
@@ -89,18 +90,18 @@ void node::finish_turn(turn& now) {
         if (lease_.tend_detachment(now) && packages_.let_go(now)) lease_.have_let_go(now);
         links_.follow(now);
         links_.tell_reached(now);
-        collect_results(now);
+        collect_results(now, with_packages);
         lead(now);
         notices_.send(now);
         if (notices_.misses_leader(now)) tell_no_leader(now, waiting_for(now.at));
         now.log.set_settled(now.settled());
-        if (packages_.reconcile(now)) {
+        if (with_packages && packages_.reconcile(now)) {
             links_.tell_dead(now);
             report_clocks(now);
         }
         alarms_.tell_of_store(now);
         alarms_.tell_of_false_proof(now);
-        collect_results(now);
+        collect_results(now, with_packages);
         send_requests(now);
         again = journal_.flush(now.log, out_) || again;
     }
@@ -113,9 +114,9 @@ void node::finish_turn(turn& now) {
     requests_.write_events(now);
     if (leaving_ && leaving_->gives_up(now, packages_)) packages_.halt_all(now);
     if (leaving_) leaving_->finish(now, packages_);
-    collect_results(now);
+    collect_results(now, with_packages);
     send_requests(now);
-    packages_.finish_turn(now);
+    if (with_packages) packages_.finish_turn(now);
     fencing_.finish_turn(now);
     requests_.expire(now);
     questions_.run_recorded(now);
@@ -265,8 +266,8 @@ void node::lead(turn& now) {
     leader_->lead(now, arbitrators_, fencing_, stalls_);
 }
 
-void node::collect_results(turn& now) {
-    packages_.collect_results(now);
+void node::collect_results(turn& now, bool with_packages) {
+    if (with_packages) packages_.collect_results(now);
     fencing_.collect_results(now);
 }
 

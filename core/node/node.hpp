@@ -82,7 +82,7 @@ private:
 
     // node.cpp: the turn
     [[nodiscard]] turn begin_turn();
-    void finish_turn(turn& now);
+    void finish_turn(turn& now, bool with_packages = true);
     bool apply_committed(turn& now, bool replay);
     void applied(turn& now, const applied_entry& done, bool replay);
     void configuration_is_new(turn& now);
@@ -94,7 +94,7 @@ private:
     void check_lease(turn& now);
     void lead(turn& now);
     [[nodiscard]] leader* as_leader();
-    void collect_results(turn& now);
+    void collect_results(turn& now, bool with_packages);
     void send_requests(turn& now);
     void publish(turn& now);
 

@@ -35,6 +35,7 @@
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/daemon_log.hpp"
+#include "runtime/datagram_inbox.hpp"
 #include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
 #include "runtime/machine_stop.hpp"
@@ -373,8 +374,10 @@ private:
     void start_links(const cluster_keys& keys) {
         link_handlers tell;
         tell.received = [this](std::vector<node::datagram> list) {
-            asio::post(loop_, [this, list = std::move(list)]() mutable {
-                for (auto& item : list) feed(std::move(item));
+            if (!inbox_.put(std::move(list))) return;
+            asio::post(loop_, [this] {
+                queue_datagrams();
+                take_turns();
             });
         };
         tell.log = [this](const std::string& severity, const std::string& text) {
@@ -396,12 +399,14 @@ private:
     }
 
     void start_store() {
-        // The next look may come too late for the history, if the service is being stopped.
-        auto stored = [this](std::uint64_t count) {
-            feed(node::stored{count});
-            tell_of_rewritten_store(store_->look().rewrites);
+        // One turn takes all that is durable by now, so that hundreds of starts don't fill the loop's queue.
+        auto stored = [this] {
+            const auto seen = store_->look();
+            if (std::exchange(stored_told_, seen.done) < seen.done) feed(node::stored{seen.done});
+            // The next look may come too late for the history, if the service is being stopped.
+            tell_of_rewritten_store(seen.rewrites);
         };
-        store_->start([this, stored](std::uint64_t count) { asio::post(loop_, [stored, count] { stored(count); }); },
+        store_->start([this, stored](std::uint64_t) { asio::post(loop_, stored); },
                       [this](const std::string& why) {
                           asio::post(loop_, [this, why] {
                               // A failed sync is never tried again: what the page cache holds may not be on the disk.
@@ -579,8 +584,25 @@ private:
     void feed(node::input item) {
         secrets_.hide_in(item);
         inputs_.push_back(std::move(item));
+        take_turns();
+    }
+
+    void queue_datagrams() { std::ranges::move(inbox_.take(), std::back_inserter(inputs_)); }
+
+    void take_turns() {
         if (turning_ || !node_) return;
         turning_ = true;
+        work_off_inputs();
+        // After a long turn the beats of the others have waited already. They must not wait for other threads too.
+        queue_datagrams();
+        work_off_inputs();
+        turning_ = false;
+        arm();
+        ::sched_yield();  // the guard and the store have the same real-time priority
+    }
+
+    void work_off_inputs() {
+        if (inputs_.empty()) return;
         if (auto pause = hardware_clock_.stood_still(boot_now()); pause.count() > 0)
             inputs_.push_front(node::stood_still{pause});
         while (!inputs_.empty()) {
@@ -589,9 +611,6 @@ private:
             node_->step(next, moment());
             perform_outputs();
         }
-        turning_ = false;
-        arm();
-        ::sched_yield();  // the guard and the store have the same real-time priority
     }
 
     void arm() {
@@ -726,6 +745,8 @@ private:
     unit_keeper units_{loop_, options_};
     node_reports reports_{loop_, options_, [this](node::report_message item) { feed(std::move(item)); }};
     std::unique_ptr<store> store_;
+    std::uint64_t stored_told_ = 0;  // the node knows of so many durable writes
+    datagram_inbox inbox_;
     std::unique_ptr<processes> guard_;
     hardware_clock hardware_clock_;
     std::unique_ptr<host_questions> questions_;

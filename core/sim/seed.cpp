@@ -72,6 +72,7 @@ public:
         world_->trace = trace;
         if (trace) trace(drawn_.text);
         world_->number_admins = true;
+        world_->batches_datagrams = plan.seed > seeds_of_mutations && plan.seed % 11 == 7;
         world_->probes_devices = asks_devices() || plan_.is_drill();
         world_->save_every = random_.chance(0.2) && !plan_.is_drill() ? 97 : 0;
         if (mixed() && !plan_.is_drill())

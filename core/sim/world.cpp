@@ -466,6 +466,10 @@ void world::deliver(machine& where, node::input item) {
         if (!full) where.inbox.push_back(std::move(item));
         return;
     }
+    if (auto* got = std::get_if<node::datagram>(&item); got != nullptr && batches_datagrams && steps_ % 3 != 0) {
+        got->more_follow = true;
+        after(duration{500}, [this, &where] { deliver(where, node::tick{}); });
+    }
     step(where, item);
 }
 

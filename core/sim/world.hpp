@@ -146,7 +146,8 @@ public:
     void swap_cords(const std::string& one, const std::string& other) { cords_ = {{one, other}, {other, one}}; }
     // These nodes reach no fencing device; an empty set mends that.
     void no_device_for(std::set<std::string> names) { no_device_for_ = std::move(names); }
-    bool probes_devices = false;  // off by default, so that older seeds and transcripts stay unchanged
+    bool batches_datagrams = false;  // two of three leave the packages to the next input, as in a daemon that is behind
+    bool probes_devices = false;     // off by default, so that older seeds and transcripts stay unchanged
     void disk_takes(const std::string& name, duration per_sync);  // 0 = the weather decides
     // Every write fails: the daemon has its guard reset the machine (what the page cache holds may be lost).
     void disk_fails(const std::string& name, duration how_long);

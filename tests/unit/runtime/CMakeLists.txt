@@ -2,6 +2,7 @@ add_executable(test_runtime
   admin_parameters_test.cpp
   admin_server_test.cpp
   configuration_files_test.cpp
+  datagram_inbox_test.cpp
   forecast_json_test.cpp
   host_addresses_test.cpp
   instance_configs_test.cpp
