@@ -377,7 +377,7 @@ private:
             if (!inbox_.put(std::move(list))) return;
             asio::post(loop_, [this] {
                 queue_datagrams();
-                take_turns();
+                take_turns(caller::loop);
             });
         };
         tell.log = [this](const std::string& severity, const std::string& text) {
@@ -402,7 +402,7 @@ private:
         // One turn takes all that is durable by now, so that hundreds of starts don't fill the loop's queue.
         auto stored = [this] {
             const auto seen = store_->look();
-            if (std::exchange(stored_told_, seen.done) < seen.done) feed(node::stored{seen.done});
+            if (std::exchange(stored_told_, seen.done) < seen.done) feed(node::stored{seen.done}, caller::loop);
             // The next look may come too late for the history, if the service is being stopped.
             tell_of_rewritten_store(seen.rewrites);
         };
@@ -581,20 +581,24 @@ private:
     // ---- the turn ----
     [[nodiscard]] static node::moment moment() { return {boot_now(), wall_now()}; }
 
-    void feed(node::input item) {
+    // A datagram can change the configuration, or answer a question. Only the loop's own handlers can bear that during
+    // their call. The parts of the daemon may be in the middle of their lists.
+    enum class caller : std::uint8_t { loop, part };
+
+    void feed(node::input item, caller from = caller::part) {
         secrets_.hide_in(item);
         inputs_.push_back(std::move(item));
-        take_turns();
+        take_turns(from);
     }
 
     void queue_datagrams() { std::ranges::move(inbox_.take(), std::back_inserter(inputs_)); }
 
-    void take_turns() {
+    void take_turns(caller from) {
         if (turning_ || !node_) return;
         turning_ = true;
         work_off_inputs();
         // After a long turn the beats of the others have waited already. They must not wait for other threads too.
-        queue_datagrams();
+        if (from == caller::loop && !loop_.stopped()) queue_datagrams();
         work_off_inputs();
         turning_ = false;
         arm();
@@ -618,7 +622,7 @@ private:
         auto wait = due == never ? std::int64_t{1'000'000} : std::max<std::int64_t>((due - boot_now()).count(), 0);
         timer_.expires_after(std::chrono::microseconds(wait));
         timer_.async_wait([this](const boost::system::error_code& error) {
-            if (!error) feed(node::tick{});
+            if (!error) feed(node::tick{}, caller::loop);
         });
     }
 

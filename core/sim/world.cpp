@@ -466,9 +466,11 @@ void world::deliver(machine& where, node::input item) {
         if (!full) where.inbox.push_back(std::move(item));
         return;
     }
-    if (auto* got = std::get_if<node::datagram>(&item); got != nullptr && batches_datagrams && steps_ % 3 != 0) {
+    if (auto* got = std::get_if<node::datagram>(&item);
+        got != nullptr && !got->data.empty() && batches_datagrams && steps_ % 3 != 0) {
         got->more_follow = true;
-        after(duration{500}, [this, &where] { deliver(where, node::tick{}); });
+        // The last one of a batch may be of no use. A tick would hide it if the packages were not woken.
+        after(duration{500}, [this, &where] { deliver(where, node::datagram{"net", {}}); });
     }
     step(where, item);
 }

@@ -69,7 +69,7 @@ std::jthread hurry_when_late(std::string unit) {
                 // The next round tries again, and the reset comes in any case.
             }
             // systemd answers one question at a time, and the stop needs it too.
-            pause = std::max(shortest, 2 * (std::chrono::steady_clock::now() - begun));
+            pause = std::clamp(2 * (std::chrono::steady_clock::now() - begun), shortest, 4 * shortest);
         }
     });
 }
