@@ -160,7 +160,12 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
     }
     cut_subnets(after, left, moving);
     const auto under_way = in_transit();
-    if (without_.network_switch.empty() && moving.empty() && !loses_any && under_way.empty()) return {};
+    // A waiting package may leave its site when the last node there is lost, and then take the room of another one.
+    const bool any_waits = std::ranges::any_of(state_.config.packages, [this](const auto& config) {
+        const auto item = config.by_site() ? state_.packages.find(config.name) : state_.packages.end();
+        return item != state_.packages.end() && !item->second.active();
+    });
+    if (without_.network_switch.empty() && moving.empty() && !loses_any && under_way.empty() && !any_waits) return {};
     const plan made(after);
     for (const auto& name : moving) {
         const auto* item = made.find(name);
