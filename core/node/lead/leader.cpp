@@ -111,9 +111,10 @@ std::set<std::string> looked_too_early(const view& now) {
 // Soon after a pause only an answer to a later beat of ours counts.
 bool has_lived_after(const view& now, const peer& known, time_point when) {
     constexpr duration held_back_max{60'000'000};
-    if (when < now.lease.dates().woke_up_at() + held_back_max)
-        return known.last.echo_for(now.self.id, now.self.boot) > when;
-    return known.clock.lived_until() > when;
+    constexpr duration unnoticed_pause_max{3'000'000};  // the hardware clock counts whole seconds
+    if (known.last.echo_for(now.self.id, now.self.boot) > when) return true;
+    return when >= now.lease.dates().woke_up_at() + held_back_max &&
+           known.clock.lived_until() > when + unnoticed_pause_max;
 }
 
 }  // namespace
