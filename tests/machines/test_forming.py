@@ -227,6 +227,10 @@ class Forming(MachinesCase):
                  "helper.service": "[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=/opt/deaf helper",
                  "late.service": "[Service]\nExecStartPre=/bin/sh -c '[ $(hostname) = node2 ] || sleep 1000'\n"
                                  "TimeoutStartSec=1000\nExecStart=/bin/sleep 1000",
+                 # Debian gives nginx 5 s, which would end before the kill.
+                 "nginx.service.d/slow.conf": "[Service]\nTimeoutStopSec=60\nExecStop=\n"
+                                              "ExecStop=-/sbin/start-stop-daemon --quiet --stop --retry QUIT/60 "
+                                              "--pidfile /run/nginx.pid",
                  "many.target": "[Unit]\nWants=" + " ".join(f"part@{n}.service" for n in range(12)),
                  "part@.service": "[Unit]\nPartOf=many.target\n[Service]\nExecStart=/opt/deaf part"}
         scripts = {"deaf": deaf, "stop": stop,
