@@ -8,6 +8,7 @@ Everything belongs to a supervisor process (supervisor.py); this is its client. 
 whatever ends it. Times are CLOCK_MONOTONIC seconds.
 """
 import contextlib
+import fcntl
 import json
 import os
 import select
@@ -56,6 +57,18 @@ def owner_alive(directory):
     return int(pid) if start_time(pid) == started else None
 
 
+@contextlib.contextmanager
+def alone():
+    """Labs run side by side. One must not sweep what another is sweeping, or one whose owner is half written."""
+    lock = os.open(tempfile.gettempdir(), os.O_RDONLY)
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(lock)
+
+
+@alone()
 def sweep():
     """Removes what labs left whose supervisor was killed. Their processes are gone already; see supervisor.py."""
     place = control_group.find()
@@ -130,7 +143,7 @@ class Lab:
                 [sys.executable, "-ISB", f"{HERE}/supervisor.py", self.directory,
                  *([] if self.detached else [str(os.getpid())])],
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=out, text=True, start_new_session=True)
-        with open(f"{self.directory}/supervisor", "w") as f:
+        with alone(), open(f"{self.directory}/supervisor", "w") as f:
             f.write(f"{self.process.pid} {start_time(self.process.pid)}")
         line = self.process.stdout.readline().strip()
         if line != "ready":
