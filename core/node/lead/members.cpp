@@ -159,6 +159,17 @@ bool somebody_may_be_gone(const view& now, time_point quiet_since) {
     });
 }
 
+// A voter has died while this node waited to give its vote up. The rest needs that vote to write the loss down.
+bool somebody_has_just_fallen_silent(const view& now) {
+    return std::ranges::any_of(now.state.nodes, [&](const auto& entry) {
+        const auto& [id, item] = entry;
+        const auto* known = now.heard.find(id);
+        return id != now.self.id && now.raft.is_voter(id) && item.status == cluster::node_status::up &&
+               cluster::stay_of(now.state, id) <= cluster::stay::halting && known != nullptr && now.is_silent(id) &&
+               known->heard > now.at - time_to_miss(now.times);
+    });
+}
+
 // A new leader may learn only with its first own entry that this node stops. It may need our vote for that entry, and
 // would fence this node without it.
 bool leader_may_not_know(const view& now, time_point quiet_since) {
@@ -250,6 +261,7 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
             return now.raft.is_voter(item.first) && !now.is_silent(item.first);
         });
     if (somebody_may_be_gone(now, quiet_since) || leader_may_not_know(now, quiet_since)) return true;
+    if (somebody_has_just_fallen_silent(now)) return true;
     // The end of that fence decides who gets the vote.
     if (only_fenced_nodes_stay(now) && !cluster::awaits_its_fence(now.state, now.self.id)) return true;
     for (const auto& [id, known] : now.heard.all()) {
