@@ -365,7 +365,7 @@ bool forecaster::tie_works(consensus::tie_break kind) const {
     const auto& list = state_.config.cluster.arbitrators;
     return kind == consensus::tie_break::arbitrator && std::any_of(list.begin(), list.end(), [this](const auto& item) {
                auto host = state_.find_node(node_of_arbitrator(state_.config.cluster, item));
-               if (host && !alive(host)) return false;
+               if (host && (!alive(host) || cluster::is_shutting_down(state_, host))) return false;
                return std::any_of(state_.ids.begin(), state_.ids.end(), [&](const auto& node) {
                    return voters_.contains(node.second) && alive(node.second) &&
                           !state_.alarms.contains(cluster::arbitrator_alarm(item.name, node.first));

@@ -24,6 +24,26 @@ bool has_address_in(const plugin_instance& item, const ip_subnet& subnet) {
                                            [&](const auto& own) { return any(own.second); });
 }
 
+// Links are named after interfaces, so a change may swap their names. The addresses tell which link it was before.
+std::string former_name(const fault& one, const cluster_config& before, const cluster_config& after) {
+    if (one.what != fault::kind::link) return one.name;
+    auto links = effective_links(after);
+    auto link = std::ranges::find(links, one.name, &plugin_instance::name);
+    if (link == links.end()) return one.name;
+    auto addresses = [](const plugin_instance& item) {
+        std::set<std::string> all;
+        for (const auto& [node, params] : item.node_params)
+            for (const auto& param : params)
+                if (param.name == "address") all.insert(param.value);
+        return all;
+    };
+    std::set<std::string> names;
+    for (const auto& former : effective_links(before))
+        for (const auto& address : addresses(former))
+            if (addresses(*link).contains(address)) names.insert(former.name);
+    return names.size() == 1 ? *names.begin() : one.name;
+}
+
 }  // namespace
 
 bool taken_away::takes(const plugin_instance& item, const std::string& by_name) const {
@@ -136,7 +156,7 @@ void examiner::arbitrators() {
     bool even = now_.voters.size() % 2 == 0;
     for (const auto& item : state_.config.cluster.arbitrators) {
         without_ = {};
-        if (!answers(item, now_.present)) continue;  // it is lost already, and an alarm says so
+        if (!answers(item, now_.present)) continue;  // it is lost already, or its node is away
         without_ = {{}, item.name, {}, {}};
         add(fault::kind::arbitrator, item.name,
             even && !arbitrator_works(now_.present) ? "no other could break a tie" : "");
@@ -230,7 +250,8 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
         if (one.why.empty()) survived.emplace(one.what, one.name);
     std::vector<std::string> lost;
     for (const auto& one : single_faults(after, then))
-        if (!one.why.empty() && survived.contains({one.what, one.name}))
+        if (!one.why.empty() &&
+            survived.contains({one.what, former_name(one, state.config.cluster, after.config.cluster)}))
             lost.push_back("PROTECTION gets worse: the loss of " + std::string(to_string(one.what)) + " " + one.name +
                            " would not be survived any more: " + one.why);
     return lost;

@@ -25,12 +25,17 @@ bool have_one_host(const stonith_device& one, const stonith_device& other, const
     return !host_of(one).empty() && host_of(one) == host_of(other);
 }
 
+// The node on which the arbitrator runs, if that node is gone or stops. The arbitrator's alarm would come only later.
+node_id absent_host(const cluster::state& state, const arbitrator_config& item, const std::set<node_id>& left) {
+    auto host = state.find_node(node_of_arbitrator(state.config.cluster, item));
+    return left.contains(host) && !cluster::is_shutting_down(state, host) ? node_id{} : host;
+}
+
 }  // namespace
 
 // True if the arbitrator is not gone and, as far as we know, answers one of the remaining voters.
 bool examiner::answers(const arbitrator_config& item, const std::set<node_id>& left) const {
-    auto host = state_.find_node(node_of_arbitrator(state_.config.cluster, item));
-    if (now_.present.contains(host) && !left.contains(host)) return false;
+    if (absent_host(state_, item, left)) return false;
     // The alarms of a node end with its daemon. So after a restart no alarm does not mean that all is well.
     bool is_doubted_here = state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(now_.self)));
     if (now_.arbitrators_unseen.contains(item.name) && !is_doubted_here) return false;
@@ -179,7 +184,9 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     auto askers = left;
     std::erase_if(askers, [this](node_id id) { return !now_.voters.contains(id) || state_.is_detached(id); });
     for (node_id voter : now_.voters) {
-        here += left.contains(voter) && !now_.without_store.contains(voter) ? 1 : 0;
+        // A node that stops keeps its vote if no tie could be broken without it. But it does not wait for long.
+        const bool goes = cluster::stay_of(state_, voter) == cluster::stay::stopping;
+        here += left.contains(voter) && !now_.without_store.contains(voter) && !goes ? 1 : 0;
         auto name = state_.node_name(voter);
         const bool is_spared =
             state_.is_detached(voter) || cluster::is_spared_in_tie(state_, now_.voters.size() / 2, voter);
@@ -198,9 +205,13 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     bool broken = (now_.tie == cluster_config::tie::proof && fenceable) ||
                   (now_.tie == cluster_config::tie::arbitrator && named_arbitrator_works(left));
     if (2 * here == all && here > 0 && broken) return {};
-    bool needs_fence = 2 * here == all && now_.tie == cluster_config::tie::proof;
-    return std::to_string(here) + " of " + std::to_string(all) + " voters would be left" +
-           (needs_fence ? ", and no fence would break the tie" : "");
+    auto why = std::to_string(here) + " of " + std::to_string(all) + " voters would be left";
+    if (2 * here != all || now_.tie == cluster_config::tie::none) return why;
+    if (now_.tie == cluster_config::tie::proof) return why + ", and no fence would break the tie";
+    for (const auto& item : state_.config.cluster.arbitrators)
+        if (auto host = absent_host(state_, item, left))
+            why += ", and arbitrator " + item.name + " runs on " + state_.node_name(host);
+    return why;
 }
 
 // The lease of three nodes has no time for a tie-break, and only that of the two voters has no end.

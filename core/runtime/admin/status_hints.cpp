@@ -136,7 +136,7 @@ private:
 
     static std::string unlisted_hint(const std::string& name) {
         return name +
-               " was heard in the last minute. It has the key of this cluster, and is not one of its nodes. If it was "
+               " was heard in the last minute. It is not a node of this cluster, but had its key then. If it was "
                "removed, there: systemctl stop mainstay, hactl node reset. Until then --certify-down is refused";
     }
     [[nodiscard]] std::string kept_out_hint(const std::string& name) const {

@@ -3,6 +3,7 @@
 #include "base/address_words.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "policy/decide.hpp"
@@ -64,6 +65,17 @@ TEST_CASE("before a change is applied, what it takes away is said") {
           std::vector<std::string>{"PROTECTION gets worse: the loss of stonith strip would not be survived any more: "
                                    "the only one of n1, n2, n3"});
     CHECK(policy::protection_lost(s.lab.state, s.now, *same).empty());
+}
+
+TEST_CASE("links that only swap their names take no protection away") {
+    auto all = text(two_strips) + "  ip_subnet 10.77.0.0/24\n    ip_address 10.77.0.100\n";
+    situation s(all);
+    for (auto at = all.find(" eth"); at != std::string::npos; at = all.find(" eth", at + 1))
+        all[at + 4] = all[at + 4] == '0' ? '1' : '0';
+    all.insert(all.find('\n'), GENERATE("", "\nheartbeat_port 5500"));
+    auto swapped = cluster::parse_canonical(all);
+    REQUIRE(swapped);
+    CHECK(policy::protection_lost(s.lab.state, s.now, *swapped) == std::vector<std::string>{});
 }
 
 TEST_CASE("a node that is taken out is not missed") {
@@ -734,7 +746,24 @@ TEST_CASE("an arbitrator that runs on a node is lost with that node") {
     s.now.tie = cluster_config::tie::arbitrator;
     s.gone(n3);
     s.now.voters = {n1, n2};
-    CHECK(s.told().starts_with("n1: 1 of 2 voters would be left\nn2 ok\n"));
+    CHECK(s.told().starts_with("n1: 1 of 2 voters would be left, and arbitrator tie runs on n1\nn2 ok\n"));
+}
+
+TEST_CASE("an arbitrator on a node that is away breaks no tie, even before its alarm") {
+    situation s(text(two_strips, "tie_break arbitrator",
+                     "arbitrator_name tie\narbitrator_plugin arbitrator-server\narbitrator_param host n3\n"));
+    s.now.tie = cluster_config::tie::arbitrator;
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    CHECK(s.told().starts_with("n1: 1 of 2 voters would be left, and arbitrator tie runs on n3\nn2: 1 of 2"));
+}
+
+TEST_CASE("the vote of a node whose service stops is no protection") {
+    situation s(text(two_strips));
+    s.lab.state.nodes.at(n3).halted = true;
+    CHECK(s.told().starts_with("n1 ok\nn2 ok\n"));
+    s.lab.state.nodes.at(n3).halted_by.actor = cluster::shutdown_of("n3");
+    CHECK(s.told().starts_with("n1: 1 of 3 voters would be left\nn2: 1 of 3 voters would be left\nn3 ok\n"));
 }
 
 TEST_CASE("when the only switch fails, the winner of the arbitrator can't fence") {
