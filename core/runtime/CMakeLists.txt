@@ -37,6 +37,7 @@ mainstay_library(runtime
   rights.cpp
   script_setup.cpp
   seal.cpp
+  shared_ports.cpp
   standstill.cpp
   store.cpp
   store_files.cpp

@@ -140,6 +140,7 @@ public:
             }
         validations_->begin(scripts, left_out, std::move(done));
     }
+    [[nodiscard]] std::vector<shared_port> ports_shared() const override { return machine_->ports_shared(); }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
         return troubles_of_machine(own_parts(), is_virtual_);
     }

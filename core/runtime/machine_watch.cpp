@@ -141,6 +141,7 @@ void machine_watch::look() {
                                   look_for_lost_addresses(*here);
                                   read_mounts_then_look_for_strays(std::move(*here));
                               });
+    look_for_shared_ports();
     if (around_.core().settled()) ports_.look(around_.core().state(), packages_begun());
     auto found = std::make_shared<service_files>();
     auto read = [found, places = places_, key = around_.key_in_use(), cluster = around_.core().state().config.cluster] {
@@ -155,6 +156,14 @@ void machine_watch::look() {
                   changes_of_fencing_plugins(cluster, places)};
     };
     (void)service_reader_.run(std::move(read), [this, found] { take(std::move(*found)); });
+}
+
+void machine_watch::look_for_shared_ports() {
+    auto found = std::make_shared<std::vector<shared_port>>();
+    auto read = [found, node = places_.node, cluster = around_.core().state().config.cluster] {
+        *found = shared_ports(ways_out(cluster, node, host_addresses()));
+    };
+    (void)address_reader_.run(std::move(read), [this, found] { ports_shared_ = std::move(*found); });
 }
 
 // The process that probes a device keeps the plugin that it has loaded. It must see what the next fence would see.
@@ -189,6 +198,7 @@ void machine_watch::configuration_changed() {
     // The check of this change may have warned of a missing file, and the status must not contradict it.
     if (programs_seen_ && around_.core().settled()) look_for_missing_programs();
     ports_.configuration_changed();
+    if (around_.core().settled()) look_for_shared_ports();
     if (early_looks_ > 0) early_looks_ = early_looks_max;
 }
 

@@ -17,6 +17,7 @@
 #include "runtime/plugin_catalog.hpp"
 #include "runtime/port_watch.hpp"
 #include "runtime/program_files.hpp"
+#include "runtime/shared_ports.hpp"
 #include "runtime/stray_parts.hpp"
 #include "runtime/stray_servers.hpp"
 
@@ -57,6 +58,7 @@ public:
         return load_troubles_.of_host.empty() ? files_.fencing_trouble : load_troubles_.of_host;
     }
     [[nodiscard]] const std::vector<std::string>& boot_troubles() const { return at_boot_; }
+    [[nodiscard]] const std::vector<shared_port>& ports_shared() const { return ports_shared_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
 
 private:
@@ -73,6 +75,7 @@ private:
     };
 
     void take(service_files now);
+    void look_for_shared_ports();
     [[nodiscard]] std::set<std::string> packages_begun() const;
     [[nodiscard]] bool is_starting(const std::string& package) const;
     void read_mounts_then_look_for_strays(std::vector<host_address> here);
@@ -112,6 +115,7 @@ private:
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
     service_files files_;
+    std::vector<shared_port> ports_shared_;
 };
 
 }  // namespace mainstay::runtime

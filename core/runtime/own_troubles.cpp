@@ -43,6 +43,7 @@ std::string trouble_of_lost_store(const daemon_parts& own) {
 
 std::vector<std::string> troubles_of_machine(const daemon_parts& own, bool is_virtual) {
     auto all = own.machine.boot_troubles();
+    all.append_range(troubles_of_ports(own.machine.ports_shared()));
     if (!own.machine.fencing_trouble().empty()) all.push_back(own.machine.fencing_trouble());
     if (own.machine.is_service_disabled())
         all.emplace_back(

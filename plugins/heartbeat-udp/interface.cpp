@@ -12,6 +12,7 @@
 #include <cstring>
 #include <fstream>
 #include <memory>
+#include <sstream>
 #include <vector>
 
 #include "common/unique_fd.hpp"
@@ -90,12 +91,32 @@ std::optional<interface_state> find_interface(const sockaddr_storage& address, c
 
 namespace {
 
+std::uint32_t bits(const sockaddr* address) { return reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr; }
+
+// A narrower route takes a part of one of these subnets to another interface.
+bool has_route_elsewhere(const std::string& device, const std::vector<const ifaddrs*>& own) {
+    std::ifstream routes("/proc/thread-self/net/route");
+    for (std::string line; std::getline(routes, line);) {
+        std::string name;
+        std::string skipped;
+        std::uint32_t destination = 0;
+        std::uint32_t mask = 0;
+        std::istringstream words(line);
+        words >> name >> std::hex >> destination >> skipped >> skipped >> skipped >> skipped >> skipped >> mask;
+        if (!words || name == device || name == "*") continue;  // "*" is a blackhole
+        for (const auto* one : own)
+            if (ntohl(mask) > ntohl(bits(one->ifa_netmask)) &&
+                ((bits(one->ifa_addr) ^ destination) & bits(one->ifa_netmask)) == 0)
+                return true;
+    }
+    return false;
+}
+
 // With arp_filter an interface answers only if the way back leads through it. That may not hold in a shared subnet.
 bool has_subnets_to_itself(const std::string& device) {
     ifaddrs* list = nullptr;
     if (::getifaddrs(&list) != 0) return false;
     const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
-    auto bits = [](const sockaddr* address) { return reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr; };
     std::vector<const ifaddrs*> own;
     std::vector<const ifaddrs*> others;
     for (const auto* entry = list; entry != nullptr; entry = entry->ifa_next)
@@ -107,7 +128,7 @@ bool has_subnets_to_itself(const std::string& device) {
             if (((bits(one->ifa_addr) ^ bits(other->ifa_addr)) & bits(one->ifa_netmask) & bits(other->ifa_netmask)) ==
                 0)
                 return false;
-    return true;
+    return !has_route_elsewhere(device, own);
 }
 
 }  // namespace

@@ -102,6 +102,33 @@ class OwnLinksDown(NetworkCase):
         self.check_safety()
 
 
+class SharedPort(MainstayCase):
+    def said(self):
+        """The warnings of node1 about its ports, and why the loss of eth1 is not survived."""
+        status = self.lab.status("node1")
+        faults = {item["name"]: item["why"] for item in status["protection"]["faults"]}
+        return [text.split(", so ")[0] for text in status["hints"] if "over the port" in text], faults.get("eth1", "")
+
+    def route_over_eth1(self, verb):
+        for one, other in ((1, 2), (2, 1), (1, 3), (3, 1)):
+            self.lab.run(f"node{one}", "ip", "route", verb, f"10.77.0.{other}/32", "via", f"10.78.0.{other}")
+
+    def test_two_links_over_one_cable_count_as_one(self):
+        warning = "this node sends to {} over the port eth1 on both heartbeat links eth1 and eth0"
+        self.lab.wait("the loss of eth1 is survived", lambda: self.said() == ([], None))
+        self.route_over_eth1("add")
+        self.lab.wait(lambda: f"it is not: {self.said()}", lambda: self.said() == (
+            [warning.format("node2, node3")], "links eth1 and eth0 share a port on node1, and perhaps on the others"))
+        self.route_over_eth1("del")
+        self.lab.wait("it is survived again", lambda: self.said() == ([], None))
+        # A second interface on the port, as a VLAN is.
+        self.lab.run("node1", "sh", "-ec", "ip link add link eth1 name upper up type macvlan; "
+                     "ip route add 10.77.0.2/32 dev upper")
+        self.lab.wait("the port below it is named", lambda: self.said()[0] == [warning.format("node2")])
+        self.lab.run("node1", "sh", "-ec", "ip route add default dev eth1; ip link set eth0 down")
+        self.lab.wait("a link that is down is not blamed", lambda: self.said()[0] == [])
+
+
 class MissedTimeout(NetworkCase):
     options = {"member_timeout": "20s", "extra": "daemon_restart_time 10s"}
 

@@ -34,6 +34,7 @@ public:
     [[nodiscard]] std::vector<runtime::link_status> links() const override { return {}; }
     [[nodiscard]] const std::string& plugin_dir() const override { return core_.name(); }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override { return {}; }
+    [[nodiscard]] std::vector<runtime::shared_port> ports_shared() const override { return {}; }
     [[nodiscard]] std::string restart_trouble() const override { return {}; }
     [[nodiscard]] std::string initial_problem() const override { return {}; }
     void list_plugins(runtime::plugin_catalog::handler done) override { done(runtime::plugin_list{}); }

@@ -13,6 +13,7 @@
 #include "runtime/links.hpp"
 #include "runtime/node_reports.hpp"
 #include "runtime/plugin_catalog.hpp"
+#include "runtime/shared_ports.hpp"
 
 namespace mainstay::runtime {
 
@@ -49,6 +50,7 @@ public:
     [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links
     // What is wrong with the files and the service of this machine; each is a sentence for the status.
     [[nodiscard]] virtual std::vector<std::string> machine_troubles() const = 0;
+    [[nodiscard]] virtual std::vector<shared_port> ports_shared() const = 0;
     // Why the next daemon would not find the name, the key or the store that this one uses; or empty.
     [[nodiscard]] virtual std::string restart_trouble() const = 0;
     // Says that a change of the key was broken off; or empty.

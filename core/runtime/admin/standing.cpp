@@ -53,6 +53,21 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
     return out;
 }
 
+std::vector<policy::fault> faults_seen_here(const cluster::state& state, policy::standing now,
+                                            const std::vector<shared_port>& shared) {
+    auto faults = policy::single_faults(state, now);
+    if (shared.empty()) return faults;
+    for (const auto& item : shared) now.heard_on[item.guest].erase(state.find_node(item.peer));
+    for (const auto& alone : policy::single_faults(state, now)) {
+        const auto same = std::ranges::find_if(
+            faults, [&alone](const auto& item) { return item.what == alone.what && item.name == alone.name; });
+        if (alone.why.empty() || same == faults.end() || !same->why.empty()) continue;
+        same->why = "links " + shared.front().owner + " and " + shared.front().guest + " share a port on " +
+                    state.node_name(now.self) + ", and perhaps on the others";
+    }
+    return faults;
+}
+
 // Without a tie-break two voters survive less than one, so a node that comes back stays a learner.
 node_id node_without_vote(const node::node& core) {
     const auto& state = core.state();

@@ -6,6 +6,7 @@
 
 #include "node/standing.hpp"
 #include "runtime/links.hpp"
+#include "runtime/shared_ports.hpp"
 
 namespace mainstay::runtime {
 
@@ -21,5 +22,9 @@ namespace mainstay::runtime {
 
 // A node that is in the cluster, and gets no vote beside the leader because no arbitrator answers; or none.
 [[nodiscard]] node_id node_without_vote(const node::node& core);
+
+// The single faults, where links that share a port count as one. We can't see the ports of the other nodes.
+[[nodiscard]] std::vector<policy::fault> faults_seen_here(const cluster::state& state, policy::standing now,
+                                                          const std::vector<shared_port>& shared);
 
 }  // namespace mainstay::runtime

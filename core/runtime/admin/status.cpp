@@ -135,7 +135,7 @@ private:
     void add_protection(json& out, const policy::standing& now) const {
         json list = json::array();
         std::size_t survived = 0;
-        for (const auto& item : policy::single_faults(state_, now)) {
+        for (const auto& item : faults_seen_here(state_, now, backend_.ports_shared())) {
             survived += item.why.empty() ? 1 : 0;
             list.push_back({{"kind", to_string(item.what)},
                             {"name", item.name},

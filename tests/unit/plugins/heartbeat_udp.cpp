@@ -190,7 +190,8 @@ TEST_CASE("heartbeat-udp: an interface that shares its subnet with another one k
     const test::net_namespace two;
     test::join(one, two, "ring0");
     test::join(one, two, "ring1");
-    one.shell("ip addr add 10.99.0.3/24 dev ring1; ip addr add 10.99.0.1/24 dev ring0");
+    const std::string share = GENERATE("ip addr add 10.99.0.3/24 dev ring1", "ip route add 10.99.0.9/32 dev ring1");
+    one.shell(share + "; ip addr add 10.99.0.1/24 dev ring0");
     auto link = make("a", "10.99.0.1", "10.99.0.2", {{"interface", "ring0"}});
     auto setting = [&](const std::string& name) {
         one.run([&] { link->tick(now()); });

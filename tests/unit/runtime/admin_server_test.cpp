@@ -81,6 +81,7 @@ public:
         return true;
     }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override { return {}; }
+    [[nodiscard]] std::vector<runtime::shared_port> ports_shared() const override { return {}; }
     [[nodiscard]] std::string restart_trouble() const override { return {}; }
     [[nodiscard]] std::string initial_problem() const override { return "no cluster file"; }
     void ask(node::admin_body body, const std::string& who, duration patience, progress_handler progress,
