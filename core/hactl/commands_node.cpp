@@ -60,10 +60,10 @@ exit_code node_reset(context& c) {
     } else {
         c.to.err(
             c.given.state_dir + ": the store of " + name +
-            " is removed.\nIf the cluster has this node in its configuration still, restart the machine before "
-            "mainstay starts "
-            "again:\nonly a new boot shows the others that nothing runs here from before, and until then they do not "
-            "let it in.\nIf it is detached, its packages wait until you fence it from another node: hactl node fence " +
+            " is removed.\nIf this node has run in the cluster that it is to join, restart the machine before "
+            "mainstay starts again:\nonly a new boot shows the others that nothing runs here from before, and until "
+            "then they do not let it in.\nA cluster that is formed anew needs no restart.\nIf it is detached, its "
+            "packages wait until you fence it from another node: hactl node fence " +
             name + "\nIf it was taken out and put in again, start the service: it comes as a new node.\n");
         tell_of_locks(c);
     }

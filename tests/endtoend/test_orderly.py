@@ -70,6 +70,8 @@ class LastStopped(Services):
         self.lab.power_off("node3")
         self.lab.wait("nothing comes from node3 any more, and a cluster is formed",
                       lambda: self.lab.hactl("node1", *apply, check=False).returncode == 0)
+        self.lab.wait("it is on record", lambda: "node3 was certified" in str(self.lab.status("node2")["hints"]))
+        self.assertIn("node node3 certified down", self.lab.hactl("node2", "history").stdout)
         self.lab.hactl("node1", "package", "enable", "batch", check=False)
         self.lab.wait("batch runs again", lambda: self.runs_on() == ["node1"])
         # Its switch ports come up late, so it starts the package before it hears the others.

@@ -268,6 +268,11 @@ void describe(story& told, const cluster_event& body) {
                                         told.out.node +
                                         ", and counts as no protection for it: " + detail_of(body, "said"));
     }
+    if (body.event == "certified_down" && body.source.empty()) {
+        told.out.node = detail_of(body, "target");
+        told.out.details = body.details;
+        return told.say(body.event, "node " + told.out.node + " certified down when the cluster was formed");
+    }
     if (body.event == "tie_broken" && body.source.empty())
         return told.say(body.event, "the arbitrator has granted a tie to " + told.node(body.node));
     if (body.event == "node_lost" && body.source.empty()) {

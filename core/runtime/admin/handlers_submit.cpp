@@ -29,12 +29,24 @@ admin_error error_for(node::admin_result outcome) {
     return outcome == node::admin_result::no_leader ? no_leader : unconfirmed;
 }
 
+// The first entries of a new cluster do not say who was promised to be off.
+void record_absent_nodes(const admin_request& r, const node::form_cluster& asked) {
+    for (const auto& name : asked.absent) {
+        const std::vector<std::pair<std::string, std::string>> details{
+            {"target", name}, {"id", std::to_string(r.state().find_node(name).value)}};
+        r.backend().ask(
+            cluster::command_body{cluster::cluster_event{r.core().self(), "", "certified_down", "warning", details}},
+            r.actor(), r.patience(), [](const auto&) {}, [](const auto&) {});
+    }
+}
+
 void tell_outcome(const admin_request& r, const node::admin_body& body, const node::admin_done& outcome, json more,
                   const json& if_refused) {
     const auto* command = std::get_if<cluster::command_body>(&body);
     bool was_refused = command != nullptr && outcome.result == node::admin_result::refused;
     auto so = was_refused ? cluster::is_so_already(r.state(), *command) : "";
     if (outcome.result == node::admin_result::done || !so.empty()) {
+        if (const auto* formed = std::get_if<node::form_cluster>(&body)) record_absent_nodes(r, *formed);
         if (!so.empty()) more["changed"] = false;
         more["text"] = so.empty() ? outcome.text : so;
         return r.answer(std::move(more));

@@ -27,12 +27,16 @@ public:
         auto out = link_hints(links_, expected(), waiting, now_);
         for (const auto& [id, ahead] : core_.clock().ahead)
             if (ahead.count() != 0 && state_.nodes.contains(id)) out.push_back(clock_hint(state_.node_name(id), ahead));
-        for (const auto& name : heard_outside()) out.push_back(outside_hint(name));
+        const auto foreign = foreign_nodes(core_.look(now_));
+        for (const auto& name : heard_outside())
+            if (!std::ranges::contains(foreign, name)) out.push_back(outside_hint(name));
+        for (const auto& [id, item] : state_.nodes)
+            if (item.status == node_status::unseen && was_certified(id)) out.push_back(certified_hint(item.name));
         for (const auto& name : is_fresh() ? core_.links().unlisted() : std::vector<std::string>{})
             if (!state_.find_node(name)) out.push_back(unlisted_hint(name));
         for (const auto& name : core_.forming().kept_out(core_.look(now_))) out.push_back(kept_out_hint(name));
         for (const auto& name : deaf()) out.push_back(deaf_hint(name));
-        for (const auto& name : foreign_nodes(core_.look(now_))) out.push_back(elsewhere_hint(name));
+        for (const auto& name : foreign) out.push_back(elsewhere_hint(name));
         for (const auto& [id, item] : state_.nodes)
             if (has_other_history(core_.look(now_), id))
                 out.push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
@@ -159,6 +163,18 @@ private:
         return "a machine with an empty store wants to join as " + name + ". It is kept out, because the packages of " +
                name + " may still run. If it is a second machine, switch it off. If it is " + name +
                " itself: " + (has_device ? "hactl node fence " : "hactl cluster run --certify-down ") + name;
+    }
+    // A node that was taken out and added again has a new id.
+    [[nodiscard]] bool was_certified(node_id id) const {
+        const std::pair<std::string, std::string> detail{"id", std::to_string(id.value)};
+        return std::ranges::any_of(core_.history(), [&detail](const auto& entry) {
+            return entry.event == "certified_down" && std::ranges::contains(entry.details, detail);
+        });
+    }
+    static std::string certified_hint(const std::string& name) {
+        return name +
+               " was certified to be off, and has not joined since. Keep it off the networks until you have run hactl "
+               "node reset there, or it may run packages twice";
     }
     static std::string outside_hint(const std::string& name) {
         return name +
