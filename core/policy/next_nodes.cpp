@@ -395,6 +395,17 @@ bool halts_change_places(const configuration& config) {
            });
 }
 
+// The packages that are halted because they lose what they need, wherever they start afterwards.
+std::set<std::string> halted_for_needs(const plan& made) {
+    auto names = restarted_in(made);
+    for (const auto& item : made.all()) {
+        if (!item.here || item.where == item.here) continue;
+        for (const auto& link : item.of->needs)
+            if (!made.met_now(link, item.here) || names.contains(link.package)) names.insert(item.name());
+    }
+    return names;
+}
+
 // Adds the present and the next node of an active package.
 void add_places(packages_by_node& all, const cluster::state& state, const plan& after, const std::string& name) {
     const auto& item = state.packages.at(name);
@@ -408,7 +419,7 @@ void add_places(packages_by_node& all, const cluster::state& state, const plan& 
 // The packages that need one of the lost node are halted before anything starts. That makes room on their nodes.
 plan next_nodes::without(node_id lost) {
     auto first = made_.without(lost);
-    const auto halted = halts_change_places(state_.config) ? restarted_in(first) : std::set<std::string>{};
+    const auto halted = halts_change_places(state_.config) ? halted_for_needs(first) : std::set<std::string>{};
     if (halted.empty()) return first;
     auto& then = after_halts_[lost] = state_;
     for (const auto& name : halted) take_as_halted(then.packages.at(name));

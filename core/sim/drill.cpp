@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "cluster/dependents.hpp"
 #include "cluster/log/waiting.hpp"
 #include "node/standing.hpp"
 #include "policy/next_nodes.hpp"
@@ -37,6 +38,14 @@ bool escapes_its_halt(const policy::forecast& seen, const std::string& package) 
                            [&words](const auto& entry) { return entry.text.contains(words); });
     };
     return says("needs " + package + ", which leaves: needs ") && !says("halt " + package + " on ");
+}
+
+// The package has that policy, or its place depends on a package that has it.
+bool follows_min_package_node(const cluster::state& state, const std::string& name) {
+    return std::ranges::any_of(state.config.packages, [&](const auto& each) {
+        return each.failover_policy == package_config::failover::min_package_node &&
+               (each.name == name || cluster::tied_packages(state, each.name).contains(name));
+    });
 }
 
 }  // namespace
@@ -167,8 +176,7 @@ void drill::lose_node(const node::node& witness) {
         places announced;
         // NEXT can't know whether a halt ends before the fence, and with min_package_node that matters.
         auto is_certain = [&](const std::string& name) {
-            return halts_in(*seen) == 0 ||
-                   state.find_package(name)->failover_policy != package_config::failover::min_package_node;
+            return halts_in(*seen) == 0 || !follows_min_package_node(state, name);
         };
         for (const auto& [name, node] : running(state))
             if (node == victim && is_certain(name))

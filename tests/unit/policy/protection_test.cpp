@@ -218,6 +218,24 @@ TEST_CASE("a package that may not fail over once more would stay down") {
     CHECK(policy::next_nodes(s.lab.state, made, s.now.at).of("web") == n2);
 }
 
+TEST_CASE("NEXT does not count a client that is halted first and then goes to another node") {
+    auto package = [](const std::string& name, const std::string& more) {
+        return "package_name " + name + "\nrun_script /bin/true\nhalt_script /bin/true\n" + more;
+    };
+    const std::string needs = "dependency_name d\ndependency_condition db = UP\ndependency_location ";
+    situation s(text(two_strips) +
+                package("db", "failover_policy min_package_node\nnode_name n1\nnode_name n2\nnode_name n3\n") +
+                package("idle", "node_name n2\n") +
+                package("moves", needs + "different_node\nnode_name n1\nnode_name n2\n") +
+                package("stays", needs + "any_node\nnode_name n2\n"));
+    s.lab.run("db", n3);
+    s.lab.run("idle", n2);
+    s.lab.run("moves", n1);
+    s.lab.run("stays", n2);
+    const policy::plan made(s.lab.state);
+    CHECK(policy::next_nodes(s.lab.state, made, s.now.at).of("db") == n1);
+}
+
 TEST_CASE("while fence_limit is used up, the packages of a lost node would wait") {
     situation s(text(two_strips, "fence_limit 1"));
     s.now.at = wall_time{700'000'000};
