@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import signal
 import subprocess
 import unittest
 
@@ -133,6 +134,24 @@ class TwoGuests(WithServer):
         self.lab.wait_nodes({"node1": "running", "node2": "running"})
         # Both kernels answered for the address; only one server wrote.
         self.assertEqual(shared_file_problems(self.lab.shared), [])
+
+
+class GuestsThatHalt(WithServer):
+    def make(self):
+        lab = super().make()
+        lab.text = lab.text[:lab.text.index("stonith_name power")] + SERVER + "fencing none\non_quorum_loss halt\n"
+        return lab
+
+    def test_a_reset_after_a_killed_service_does_not_blame_the_halt(self):
+        for number in (signal.SIGSTOP, signal.SIGKILL):
+            for program in ("mainstay-guard", "mainstayd"):
+                self.lab.kill("node1", program, number)
+        started = self.lab.spawn("node1", *self.lab.boot_command("node1"), stdout=subprocess.DEVNULL,
+                                 stderr=subprocess.DEVNULL)
+        self.addCleanup(self.lab.end, started)
+        history = lambda: self.lab.hactl("node2", "history").stdout
+        self.lab.wait("the history has the reset", lambda: "began to reset itself" in history())
+        self.assertIn("the service started anew without a lease, and packages may still be active: web", history())
 
 
 class TieByServer(WithServer):

@@ -75,7 +75,11 @@ lease_news node_lease::watch_halt(turn& now, bool has_packages) {
     } else if (now.at >= halts_end(now)) {
         std::string names;
         for (const auto& [name, item] : now.disk.record().packages) names += (names.empty() ? ": " : ", ") + name;
-        now.out.reset_node("the lease ended, and packages did not halt within lease_halt_timeout" + names);
+        // A new guard knows of no lease, so there is no time left for a halt.
+        const auto* why = dates_.end() == time_point::min()
+                              ? "the service started anew without a lease, and packages may still be active"
+                              : "the lease ended, and packages did not halt within lease_halt_timeout";
+        now.out.reset_node(why + names);
     } else if (now.at >= next_kill(now)) {
         killed_at_ = now.at;
         return lease_news::late;

@@ -317,7 +317,7 @@ TEST_CASE("node reset says what it gives up, and touches nothing that is not the
     std::ofstream(directory + "/mainstay.db") << "not a database";
     auto done = run_command({"node", "reset", "--yes", "--state-dir", directory, "--node", "node2"});
     CHECK(done.code == exit_code::done);
-    CHECK(done.err.find("the store of node2 is removed.\nIf the cluster has this node") != std::string::npos);
+    CHECK(done.err.find("the store of node2 is removed.\nIf this node has run in the cluster") != std::string::npos);
     CHECK(std::filesystem::is_empty(directory));
     std::filesystem::remove_all(directory);
 }
