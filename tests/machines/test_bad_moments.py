@@ -72,7 +72,9 @@ class BadMoments(MachinesCase):
 
     def test_a_revert_and_a_reset_leave_the_unit_to_the_cluster(self):
         self.form_as_the_readme_says()
-        self.on("node1", "systemctl revert nginx")
+        # A revert fails if Mainstay writes its file into the directory at that moment.
+        revert = "systemctl revert nginx || systemctl revert nginx"
+        self.on("node1", revert)
         self.until("node1", ORDER, "mainstay.service")
         self.on("node1", "systemctl isolate multi-user.target; systemctl is-active nginx")
         self.until("node2", "systemctl show -p DropInPaths nginx", "zz-mainstay-lock.conf")
@@ -80,7 +82,7 @@ class BadMoments(MachinesCase):
                 ">/etc/systemd/system/{0}.service; systemctl add-wants nginx.service {0}")
         self.on("node2", part.format("early"))
         self.until("node2", "systemctl show -p DropInPaths early", "zz-mainstay-lock.conf")
-        said = self.on("node2", f"systemctl revert nginx; {part.format('late')}; systemctl stop mainstay; "
+        said = self.on("node2", f"{revert}; {part.format('late')}; systemctl stop mainstay; "
                                 "hactl node reset --yes")
         self.on("node2", "test -e /etc/systemd/system/late.service.d/zz-mainstay-lock.conf")
         self.refused("node2", "systemctl daemon-reload; systemctl start nginx; systemctl is-active nginx")
