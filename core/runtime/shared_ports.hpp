@@ -22,7 +22,6 @@ struct shared_port {
     std::string peer;
     std::string owner;  // the link that stands for the port
     std::string guest;  // another link that depends on it
-    bool operator==(const shared_port&) const = default;
 };
 
 // Asks the kernel, which may take long. A way is left out if it has no route, or ends in a bond or a bridge with
