@@ -15,6 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/command_line.hpp"
+#include "base/engines.hpp"
 #include "base/unit_name.hpp"
 #include "guard/writers.hpp"
 #include "runtime/own_files.hpp"
@@ -459,6 +461,14 @@ std::string loose_units_of(const std::set<std::string>& family) {
     return std::accumulate(words.begin(), words.end(), std::string());
 }
 
+// This goes by words, so that a line for a shell counts too. It may take an argument for an engine.
+bool may_leave_a_container(const std::string& unit) {
+    std::vector<std::string> words;
+    for (const auto& word : named_by(unit, {"ExecStartPre", "ExecStart", "ExecStartPost"}))
+        words.append_range(bare_words_of(word));
+    return starts_in_an_engine(words) && named_by(unit, {"ExecStop", "ExecStopPost"}).empty();
+}
+
 std::string cut_to_fit(std::string words, std::size_t bytes_max) {
     if (words.size() > bytes_max) words.erase(words.rfind(' ', bytes_max) + 1) += "Cut=yes ";
     return words;
@@ -516,6 +526,8 @@ program_seen look_at_unit(const std::string& unit, std::set<std::string> family)
             out.digest.append(key).append("=yes ");
     if (std::any_of(names.begin(), names.end(), is_tied_to_mainstay)) out.digest += "TiedToMainstay=yes ";
     if (std::any_of(names.begin(), names.end(), undoes_its_lock)) out.digest += "UndoesLock=yes ";
+    if (auto found = std::ranges::find_if(family, may_leave_a_container); found != family.end())
+        out.digest += "LeavesContainer=" + *found + ' ';
     if (has_other_writer(unit, started))
         out.digest.append(unit_has_other_writer) += ' ';
     else if (auto other = any_unit_of_a_user(); !other.empty())

@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <thread>
 
+#include "base/engines.hpp"
 #include "base/halt_words.hpp"
 #include "base/unit_name.hpp"
 #include "unit_notes.hpp"
@@ -56,9 +57,7 @@ bool calls_an_engine(const unit_command& command) {
     // A plain `docker rm` stops nothing, and fails if the container is gone already.
     auto has = [&command](const char* word) { return units::has_word(command.words, word); };
     if (has("rm") && !has("-f") && !has("--force")) return false;
-    return units::has_word({"docker", "docker-compose", "podman", "podman-compose", "nerdctl", "virsh", "machinectl",
-                            "lxc", "lxc-stop", "incus"},
-                           command.program);
+    return is_engine(command.program);
 }
 
 bool is_failed_call_of_an_engine(const unit_command& command) { return command.has_failed && calls_an_engine(command); }

@@ -70,7 +70,8 @@ def check_plugin(name, number, line):
     # for the interface of a subnet, and the words about disks and addresses that the cluster acts on.
     also += ("guard/writers.hpp", "guard/own_path.hpp", "machine/", "base/unit_name.hpp", "units/",
              "base/broken_script.hpp", "base/disk_words.hpp", "base/address_words.hpp", "base/su_session.hpp",
-             "base/halt_words.hpp", "base/ocf_agent.hpp", "base/standby_suffix.hpp", "base/routed_interface.hpp")
+             "base/halt_words.hpp", "base/ocf_agent.hpp", "base/standby_suffix.hpp", "base/routed_interface.hpp",
+             "base/engines.hpp")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 

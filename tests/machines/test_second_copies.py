@@ -41,6 +41,16 @@ class SecondCopies(MachinesCase):
         self.assertIn("t.target starts loose.service, but a halt does not stop it", said)
         self.assertEqual(said.count("a halt does not stop it"), 1, said)
 
+        # A container is ended only by a stop command.
+        self.on("node1", "sed 's/name t/name box/; s/t.target/box/' t.conf >box.conf")
+        for lines, warns in (("ExecStart=/bin/sh -c 'docker run img'", True),
+                             ("Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/env docker compose up -d", True),
+                             ("ExecStart=/bin/env docker logs -f x", False),
+                             ("ExecStart=/bin/env docker run img\nExecStop=/bin/env docker stop x", False)):
+            self.machines.write("node2", "/etc/systemd/system/box.service", f"[Service]\n{lines}\n")
+            said = " ".join(self.on("node1", "hactl package add box.conf --plan").split())
+            self.assertEqual("box.service has no ExecStop= on node2" in said, warns, said)
+
         # PartOf= is forgotten on one node, and then added without a reload.
         for node in self.machines.names:
             self.machines.write(node, "/etc/systemd/system/a.service", "[Unit]\nWants=worker.service\n" + server +

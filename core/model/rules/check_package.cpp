@@ -5,6 +5,8 @@
 #include <map>
 #include <set>
 
+#include "base/command_line.hpp"
+#include "base/engines.hpp"
 #include "base/limits.hpp"
 #include "base/shell_words.hpp"
 #include "base/unit_name.hpp"
@@ -263,6 +265,10 @@ void check_service(const package_config& package, const service_config& service,
     if (service.by_script()) return check_scripted(package, service, found);
     for (auto& slip : slips_in_command(service.command, service.user.empty()))
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd", std::move(slip));
+    if (!package.everywhere() && starts_in_an_engine(bare_words_of(service.command)))
+        add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd",
+                    "if this starts a container or a virtual machine, a halt may not end it; use a resource with the "
+                    "plugin systemd-unit, and give its unit an ExecStop=");
     if (!starts_with_absolute_path(service.command) && !service.command.starts_with("$SGSBIN/")) {
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd",
                     "the command does not start with an absolute path, and services get no PATH of yours");

@@ -6,6 +6,7 @@
 
 #include "base/command_line.hpp"
 #include "base/doubt_kind.hpp"
+#include "base/engines.hpp"
 #include "base/mount_programs.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
@@ -141,6 +142,21 @@ bool leaves_a_unit_behind(const std::string& command) {
     return starts;
 }
 
+// A line that does more may only run a job in a container, before its own server.
+bool leaves_a_container_behind(const std::string& command) {
+    bool starts = false;
+    for (auto& each : simple_commands_of(command)) {
+        auto& words = each.words;
+        std::erase(words, "exec");
+        if (words.empty()) continue;
+        const auto name = words[0].substr(words[0].rfind('/') + 1);
+        if (name == "sleep" || name == "tail" || name == "cd") continue;
+        if (!is_engine(name)) return false;
+        starts = starts || starts_in_an_engine(words);
+    }
+    return starts;
+}
+
 // Such a line may be quite right. So it gets its warning only while its package or the cluster is being changed.
 void warn_of_code(const named_program& item, const std::string& subject, problems& found) {
     if (item.in_force) return;
@@ -168,14 +184,17 @@ problems against_unit_starts(const configuration& in_force, const configuration&
     problems found;
     for (const auto& package : wanted.packages)
         for (const auto& item : package.services) {
-            if (package.everywhere() || !item.user.empty() || !leaves_a_unit_behind(item.command)) continue;
+            const bool to_systemd = item.user.empty() && leaves_a_unit_behind(item.command);
+            if (package.everywhere() || !(to_systemd || leaves_a_container_behind(item.command))) continue;
             const auto* known = find_package(in_force, package.name);
             auto is_same = [&item](const auto& other) { return other.command == item.command; };
             if (known != nullptr && std::any_of(known->services.begin(), known->services.end(), is_same)) continue;
             checking::add_error(
                 found, checking::position(item.lines, "service_cmd", item.where), "service_cmd",
-                "this hands a server to systemd, and no halt would end it: it would run on several nodes",
-                "a resource with the plugin systemd-unit or init-script");
+                to_systemd ? "this hands a server to systemd, and no halt would end it: it would run on several nodes"
+                           : "a halt would end only this command, so its container could run on several nodes",
+                to_systemd ? "a resource with the plugin systemd-unit or init-script"
+                           : "a resource with the plugin systemd-unit, and a unit with an ExecStop=");
         }
     return found;
 }

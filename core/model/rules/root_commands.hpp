@@ -26,7 +26,7 @@ inline constexpr std::string_view line_of_code = "named:";
 // Returns the warnings that the words of a command deserve, whatever files the nodes have.
 [[nodiscard]] std::vector<std::string> slips_in_command(const std::string& command, bool by_root);
 
-// Returns an error for each new service that starts a unit and never stops it.
+// Returns an error for each new service that starts a unit or a container and never stops it.
 [[nodiscard]] problems against_unit_starts(const configuration& in_force, const configuration& wanted);
 
 // True if the line calls setpriv, su or runuser with the name of a user.

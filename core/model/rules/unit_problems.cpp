@@ -17,7 +17,7 @@ bool is_unit_of_the_machine(const std::string& unit) {
         "timers umount ";
     constexpr std::string_view others =
         " mainstay.service dbus.service dbus.socket systemd-journald.service systemd-reboot.service "
-        "systemd-halt.service "
+        "systemd-halt.service systemd-networkd.service NetworkManager.service networking.service "
         "systemd-poweroff.service systemd-kexec.service systemd-exit.service systemd-suspend.service "
         "systemd-hibernate.service emergency.service rescue.service -.mount -.slice system.slice user.slice ";
     bool is_target = unit.ends_with(".target");
@@ -89,15 +89,32 @@ void judge_unit_of_all_instances(const named_program& item, problems& found) {
            "one that somebody makes later; name your instance, such as postgresql@15-main (pg_lsclusters lists them)");
 }
 
+// The word that the node has written behind `key`.
+std::string word_behind(const std::string& key, const named_program& item, const program_looks& looks,
+                        const std::string& node) {
+    const auto& said = seen_on(looks, node, item)->digest;
+    std::string word;
+    std::istringstream(said.substr(said.find(key) + key.size())) >> word;
+    return word;
+}
+
+void judge_container_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    const std::string key = " LeavesContainer=";
+    const auto nodes = nodes_that_say(key, item, looks);
+    if (item.nodes.size() < 2 || nodes.empty()) return;
+    report(found, item, false,
+           word_behind(key, item, looks, nodes.front()) + " has no ExecStop= on " + listed(nodes) +
+               ". If it starts a container or a virtual machine, a halt may not end that, and it could run on two "
+               "nodes at once; add an ExecStop= that ends it");
+}
+
 // systemd calls a mount inactive while a user's namespace or a renamed directory still holds its disk.
 void judge_disks_of_unit(const named_program& item, const program_looks& looks, problems& found) {
     for (const bool is_own : {true, false}) {
         const std::string key = is_own ? " OwnDisk=" : " OtherDisk=";
         const auto nodes = nodes_that_say(key, item, looks);
         if (item.nodes.size() < 2 || nodes.empty()) continue;
-        const auto& said = seen_on(looks, nodes.front(), item)->digest;
-        std::string text;
-        std::istringstream(said.substr(said.find(key) + key.size())) >> text;
+        auto text = word_behind(key, item, looks, nodes.front());
         text += is_own ? " mounts a disk, and nothing would check that a halt has freed it"
                        : " mounts a disk when this unit starts, and a halt does not unmount it";
         report(found, item, is_own && item.required,
@@ -214,6 +231,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     judge_timer(item, looks, found);
     judge_unit_of_all_instances(item, found);
     judge_disks_of_unit(item, looks, found);
+    judge_container_of_unit(item, looks, found);
     judge_late_answers(item, looks, found);
     judge_parts_of_unit(item, looks, found);
     std::vector<std::string> missing;
