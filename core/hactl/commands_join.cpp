@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 #include <sodium.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -28,9 +29,12 @@ using json = nlohmann::json;
 
 namespace {
 
-// The inviting node knows this machine by it when it asks again. It lasts until the machine reboots.
+// It is there from the first request of a join until a join has seen this node come in, or the machine reboots.
+std::string secret_file(const context& c) { return run_dir(c) + "-join"; }
+
+// The inviting node knows this machine by it when it asks again.
 std::string secret_of_joiner(const context& c) {
-    auto path = run_dir(c) + "-join";
+    auto path = secret_file(c);
     if (auto kept = runtime::read_text(path).text; !kept.empty() && runtime::against_own_file(path).empty())
         return kept;
     auto made = new_token();
@@ -105,7 +109,10 @@ result<void> come_in(const context& c, const std::string& advice = {}) {
         bool led = is_set(member(status, "quorum"), "have");
         // Old entries of the log may tell of an earlier machine with this name.
         bool caught_up = is_set(member(status, "freshness"), "caught_up", true);
-        if (led && (state == "detached" || (caught_up && (state == "running" || state == "halted")))) return {};
+        if (led && (state == "detached" || (caught_up && (state == "running" || state == "halted")))) {
+            ::unlink(secret_file(c).c_str());
+            return {};
+        }
         auto waited = std::chrono::steady_clock::now() - begin;
         auto why = text_of(status, "waiting", joined(member(status, "hints"), "; ").c_str());
         if (why.contains("kept running: restart the machine"))
@@ -126,19 +133,54 @@ bool is_node_of(const cluster_config& cluster, const std::string& host) {
     });
 }
 
+// This machine has the key and the configuration, and its service has not run yet.
+exit_code finish_join(context& c, const std::string& cluster_name, const std::string& advice = {}) {
+    warn_of_running_servers(c);
+    if (auto in = come_in(c, advice); !in) {
+        // The administrator may reboot next, and has to know first that a package's server would start by itself.
+        // The addresses are in use, of course: their packages run on the other nodes.
+        auto found = json::array();
+        for (const auto checked = check_without_daemon(c, read_files(c, {}));
+             const auto& item : member(checked, "problems"))
+            if (text_of(item, "message").find(runtime::while_address_is_taken) == std::string::npos)
+                found.push_back(item);
+        c.to.err(render_problems(found, c.to));
+        return refuse(c, in.error().message);
+    }
+    // Only now can the machine be asked: it may lack a script, or start a package's server by itself.
+    if (auto now = begin_change(c)) {
+        if (auto checked = ask_daemon(c, "cluster.check", request_of(c, *now)))
+            c.to.err(render_problems(member(*checked, "problems"), c.to));
+        const auto& cluster = now->before.cluster;
+        if (cluster.nodes.size() == 3 && cluster.on_quorum_loss == cluster_config::quorum_loss::reset)
+            c.to.err(
+                "note: with three nodes, a node that hears no other one resets itself if it runs packages. Put the "
+                "heartbeat links on two switches, or set on_quorum_loss halt\n");
+    }
+    return say_done(
+        c, fmt::format("{} is a node of {}. hactl status shows what the cluster survives", c.around.node, cluster_name),
+        true);
+}
+
 // A second join only finishes the first one.
-exit_code join_again(const context& c, const std::string& found) {
+exit_code join_again(context& c, const std::string& found) {
     auto cluster = runtime::parse_here(read_files(c, {})).config.cluster;
     bool same = is_node_of(cluster, c.given.words.front()) && node_named(cluster, c.around.node) != nullptr;
-    if (!same || !is_there(c.around.config_dir + "/key") || !is_there(c.given.state_dir + "/mainstay.db"))
-        return refuse(c, fmt::format("{} is there already: this machine belongs to {}. {}", found,
-                                     cluster.name.empty() ? "a cluster" : "cluster " + cluster.name, how_to_leave(c)));
+    const bool has_files = same && is_there(c.around.config_dir + "/key");
+    const bool has_store = is_there(c.given.state_dir + "/mainstay.db");
+    // Without a store, the first join was interrupted, or the node was removed and reset.
+    if (!has_files || !(has_store || is_there(secret_file(c))))
+        return refuse(c, fmt::format("{} is there already: this machine belongs to {}. {}{}", found,
+                                     cluster.name.empty() ? "a cluster" : "cluster " + cluster.name,
+                                     has_files ? "If it is still a node there: systemctl enable --now mainstay. " : "",
+                                     how_to_leave(c)));
     if (auto wrong = against_other_bmc(cluster, c.around.node, c.given.bmc); !wrong.empty()) return refuse(c, wrong);
     auto advice =
-        ". This machine still has the files and the store of an earlier join. If the key was changed since, copy "
+        ". This machine still has the files of an earlier join. If the key was changed since, copy "
         "/etc/mainstay/key from another node and restart the service. If it was removed since, this join waits "
         "in vain. " +
         how_to_leave(c);
+    if (!has_store) return finish_join(c, cluster.name, advice);
     if (auto in = come_in(c, advice); !in) return refuse(c, in.error().message + ". " + how_to_leave(c));
     return say_done(c, c.around.node + " is a node of " + cluster.name + " already", false);
 }
@@ -172,32 +214,7 @@ exit_code cluster_join(context& c) {
     if (!answer) return report(c, answer.error());
     if (auto taken = take_files(c, member(*answer, "files")); !taken) return refuse(c, taken.error().message);
     c.to.err(text_of(*answer, "notes"));
-    warn_of_running_servers(c);
-    if (auto in = come_in(c); !in) {
-        // The administrator may reboot next, and has to know first that a package's server would start by itself.
-        // The addresses are in use, of course: their packages run on the other nodes.
-        auto found = json::array();
-        for (const auto checked = check_without_daemon(c, read_files(c, {}));
-             const auto& item : member(checked, "problems"))
-            if (text_of(item, "message").find(runtime::while_address_is_taken) == std::string::npos)
-                found.push_back(item);
-        c.to.err(render_problems(found, c.to));
-        return refuse(c, in.error().message);
-    }
-    // Only now can the machine be asked: it may lack a script, or start a package's server by itself.
-    if (auto now = begin_change(c)) {
-        if (auto checked = ask_daemon(c, "cluster.check", request_of(c, *now)))
-            c.to.err(render_problems(member(*checked, "problems"), c.to));
-        const auto& cluster = now->before.cluster;
-        if (cluster.nodes.size() == 3 && cluster.on_quorum_loss == cluster_config::quorum_loss::reset)
-            c.to.err(
-                "note: with three nodes, a node that hears no other one resets itself if it runs packages. Put the "
-                "heartbeat links on two switches, or set on_quorum_loss halt\n");
-    }
-    return say_done(c,
-                    fmt::format("{} is a node of {}. hactl status shows what the cluster survives", c.around.node,
-                                text_of(*answer, "cluster")),
-                    true);
+    return finish_join(c, text_of(*answer, "cluster"));
 }
 
 }  // namespace mainstay::hactl

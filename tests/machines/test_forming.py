@@ -53,7 +53,14 @@ class Forming(MachinesCase):
         self.on("node1", "for i in $(seq 40); do hactl package disable web node2; hactl package enable web node2; done")
         self.on("node2", "systemctl disable nginx; apt purge -y mainstay; dpkg -i mainstay_0*.deb")
         self.until("node1", "hactl node remove node2 && echo removed", "removed")
-        self.on("node2", f"{self.join_line()} --bmc 10.77.0.12")
+        # The first join is interrupted before it can start the service.
+        join = f"{self.join_line()} --bmc 10.77.0.12"
+        self.machines.write("node2", "/root/interrupt", "#!/bin/sh\ncase $* in *enable*) kill $PPID; esac; exit 1\n")
+        self.on("node2", "chmod +x interrupt; mount --bind interrupt /usr/bin/systemctl")
+        self.refused("node2", join)
+        self.on("node2", "umount -l /usr/bin/systemctl; test -e /etc/mainstay/key")
+        self.assertIn("node2 is a node of portal. ", self.on("node2", join))
+        self.on("node2", "test ! -e /run/mainstay-join")
         self.until("node2", "hactl status --check", "nodes up: 2")
         self.on("node2", "systemctl start nginx; systemctl is-active nginx")
         self.assertEqual(self.on("node2", "find /etc/systemd -name zz-mainstay-lock.conf"), "")
