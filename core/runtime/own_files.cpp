@@ -63,7 +63,9 @@ std::vector<named_text> read_own_files(const std::string& config_dir) {
     std::error_code problem;
     for (std::filesystem::directory_iterator at(config_dir + "/packages", problem), end; at != end;
          at.increment(problem))
-        if (at->path().extension() == ".conf") packages.push_back(at->path().string());
+        // Like *.conf in a shell, this leaves hidden files out. An editor's lock may be one.
+        if (at->path().extension() == ".conf" && !at->path().filename().native().starts_with('.'))
+            packages.push_back(at->path().string());
     std::sort(packages.begin(), packages.end());
     std::vector<named_text> out{read_if_roots(config_dir + "/cluster.conf")};
     for (const auto& path : packages) out.push_back(read_if_roots(path));

@@ -33,6 +33,13 @@ TEST_CASE("a file is written through a link of root, and not through one of anot
     CHECK_THAT(written.error().message, Catch::Contains("link is a symbolic link of another user"));
 }
 
+TEST_CASE("the lock of an editor is no package file") {
+    mainstay::temp_dir dir;
+    std::filesystem::create_directory(dir.path + "/packages");
+    std::filesystem::create_symlink("root@node1.4711", dir.path + "/packages/.#web.conf");
+    CHECK(mainstay::runtime::read_own_files(dir.path).size() == 1);
+}
+
 TEST_CASE("a configuration file that anybody may write is not read, and keeps the files from being updated") {
     mainstay::temp_dir dir;
     auto path = dir.path + "/cluster.conf";
