@@ -59,8 +59,10 @@ problems about_removed_addresses(const state& now, const configuration& wanted) 
         const auto item = now.packages.find(package.name);
         if (before == nullptr || item == now.packages.end() || !item->second.active()) continue;
         if (package.services.empty() && package.resources.empty() && package.external_scripts.empty()) continue;
+        // An address that only gets another subnet is added again at once.
         for (const auto& going : parts_only_in(*before, package))
-            if (going.kind == part_kind::address)
+            if (going.kind == part_kind::address &&
+                !std::ranges::contains(package.addresses, going.name, &package_address::address))
                 found.push_back({problem::level::warning, package.where, "ip_address",
                                  "package " + package.name + " loses " + name_of(going) +
                                      ", and its servers are not restarted. If their own settings name that address, "

@@ -182,7 +182,7 @@ std::vector<std::string> things_under_way(const json& status) {
         auto took = number_of(package, state == "starting" ? "start_took_us" : "halt_took_us");
         out.push_back(fmt::format(
             "{} is still {} on {}{}", name, state, text_of(package, "node", "-"),
-            took ? fmt::format("; once before, that took up to {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
+            took ? fmt::format("; once before, that took {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
         for (const auto& alarm : member(status, "alarms"))
             if (auto text = text_of(alarm, "text"); text.contains("package " + name + ' '))
                 out.push_back(

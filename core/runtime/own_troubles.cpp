@@ -23,6 +23,9 @@ std::string trouble_of_host_name(const daemon_parts& own) {
     const auto& right = self == nodes.end() ? own.places.node : self->second.name;
     const auto name = machine::host_name();
     if (!own.places.named_after_host || name == right) return {};
+    if (self == nodes.end() && own.core.state().find_node(name))
+        return "the host name is " + name + " now, but this daemon has started as " + right +
+               ": systemctl restart mainstay";
     return "the host name has changed to " + name +
            ", so this node could not come back after a restart of its service: hostnamectl set-hostname " + right;
 }

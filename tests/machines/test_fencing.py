@@ -161,6 +161,12 @@ class Fencing(MachinesCase):
         self.assertIn("former version still runs", self.on("node2", INSTALL, check=False))
         self.on("node2", "hostname node2")
         self.assertIn("former one still runs", self.refused("node2", "hactl status --check"))
+        self.on("node2", "hactl package halt web; hostname other; systemctl restart mainstay")
+        self.until("node2", "hactl status", "no node other")
+        self.on("node2", "hostname node2")
+        self.until("node2", "hactl status --check", "has started as other: systemctl restart mainstay")
+        self.on("node2", "systemctl restart mainstay")
+        self.until("node1", "hactl status | grep ^node2", "running")
         # A node that is halted takes an upgrade too.
         self.on("node2", "hactl node halt node2")
         self.assertNotIn("former version", self.on("node2", INSTALL))

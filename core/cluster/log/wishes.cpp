@@ -499,7 +499,7 @@ verdict done(const waiting& now, const package_move& asked) {
     if (!found.is_done()) return found;
     const auto moved = now.state.packages.find(asked.package);
     if (asked.node.empty() && moved != now.state.packages.end() && moved->second.owner == now.from)
-        return verdict::failed("package " + asked.package + " has not moved: it runs on " +
+        return verdict::failed("package " + asked.package + " was halted, and has started again on " +
                                now.state.node_name(now.from) + ". hactl explain " + asked.package + " says why");
     for (const auto& name : now.followers) {
         auto item = now.state.packages.find(name);

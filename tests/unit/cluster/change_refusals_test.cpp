@@ -4,6 +4,8 @@
 #include <array>
 #include <catch2/catch.hpp>
 
+#include "cluster/change_effects.hpp"
+#include "cluster/configuration.hpp"
 #include "cluster/log/commands.hpp"
 #include "model/syntax/parse.hpp"
 #include "support/small_cluster.hpp"
@@ -204,4 +206,18 @@ TEST_CASE("a detached node that is silent is not called lost when it is to be re
     wanted.cluster.nodes.erase(wanted.cluster.nodes.begin());
     for (const auto& item : against_now(lab.state, wanted)) CHECK_THAT(item.message, !Catch::Contains("is lost"));
     CHECK_THAT(against_now(lab.state, wanted).at(0).message, Catch::Contains("n1 is detached"));
+}
+
+TEST_CASE("only a change that takes an address away warns of the servers that may still use it") {
+    auto web = [](const std::string& subnet, const std::string& address) {
+        return "ip_subnet " + subnet + "\n ip_address " + address + "\nservice_name s\n service_cmd /bin/serve\n";
+    };
+    web_lab lab(web("10.0.0.0/24", "10.0.0.100"));
+    auto warnings = [&lab](const std::string& more) {
+        auto wanted = parse_canonical(web_lab::cluster_part() + web_lab::web(more));
+        REQUIRE(wanted);
+        return warnings_of_change(lab.state, *wanted).size();
+    };
+    CHECK(warnings(web("10.0.0.0/24", "10.0.0.101")) == 1);
+    CHECK(warnings(web("10.0.0.0/16", "10.0.0.100")) == 0);
 }

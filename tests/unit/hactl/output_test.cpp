@@ -74,7 +74,7 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     CHECK(health_of(unfenced).level == health::warning);
     status["packages"][0]["state"] = "starting";
     CHECK(health_of(status).level == health::warning);
-    CHECK(things_under_way(status).at(0) == "web is still starting on n1; once before, that took up to 4.10 s");
+    CHECK(things_under_way(status).at(0) == "web is still starting on n1; once before, that took 4.10 s");
     auto again = status;
     again["packages"][0]["since"] = 5;
     again["alarms"] = {{{"since", 4}, {"text", "package web failed"}}, {{"since", 6}, {"text", "package web is slow"}}};
