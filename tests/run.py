@@ -1,11 +1,12 @@
 #!/usr/bin/python3
-"""Builds and runs the suites; the last line is `N passed, N failed, N skipped`. usage: run.py [--quick | --full]
+"""Builds and runs the suites; the last line is `N passed, N failed, N skipped`. usage: run.py [--quick | --full | --long]
 
 A program that is missing, crashes or does not end counts as failed. Nothing is skipped by itself.
 """
 import concurrent.futures
 import contextlib
 import fcntl
+import functools
 import hashlib
 import os
 import re
@@ -22,7 +23,8 @@ BUILD = os.environ.get("MAINSTAY_BUILD", "build/main")
 PURE_PROGRAMS = re.compile(r"(model|consensus|cluster|policy|node|scenario|transcript|sim)")
 COUNTS = re.compile(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 # seeds: fixed, fresh; per level
-SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 1_000)}
+SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 300), "long": (100, 1_000)}
+SANITIZED_PROGRAMS = ["fuzzers", "mainstay-sim", "mainstay-sim-mutations"]
 SANITIZED_SEEDS = 20
 MUTATION_SEEDS = 150
 TIDY_FILES = 3  # of the changed ones; each takes up to a minute
@@ -103,23 +105,28 @@ def pure_programs(directory):
             if PURE_PROGRAMS.search(os.path.basename(name)) and not re.search("mutat|bench", name)]
 
 
-def sanitized_build():
+def sanitized_build(with_unit_tests=False):
     directory = sanitized.FOR_TESTS
     with locked(directory):
         wrong = sanitized.configure(directory) or sanitized.build(
-            directory, [*pure_programs(directory), "fuzzers", "mainstay-sim-mutations"])
+            directory, pure_programs(directory) if with_unit_tests else SANITIZED_PROGRAMS)
     return Tally(failed=1) if wrong else Tally(passed=1), wrong
 
 
-def with_sanitizers():
-    directory, limit_s = sanitized.FOR_TESTS, spare_time.LIMIT_S
+def sanitized_seeds():
     if sanitized_build()[0].failed:
         return Tally(failed=1), "not built"
-    seeds = ["--seeds", str(SANITIZED_SEEDS), "--from", str(seeds_of_this_core() or 1)]
+    return counted([f"{sanitized.FOR_TESTS}/bin/mainstay-sim", "--seeds", str(SANITIZED_SEEDS), "--from",
+                    str(seeds_of_this_core() or 1)], spare_time.LIMIT_S)
+
+
+def sanitized_unit_tests():
+    directory, limit_s = sanitized.FOR_TESTS, spare_time.LIMIT_S
+    if (built := sanitized_build(with_unit_tests=True))[0].failed:
+        return built
     results, texts = zip(
         programs.suite(directory, lambda name: PURE_PROGRAMS.search(name) and name != "test_scenarios", limit_s),
-        programs.run_one([f"{tally.ROOT}/{directory}/bin/test_scenarios", "~transcripts"], tally.ROOT, limit_s),
-        counted([f"{directory}/bin/mainstay-sim", *seeds], limit_s))
+        programs.run_one([f"{tally.ROOT}/{directory}/bin/test_scenarios", "~transcripts"], tally.ROOT, limit_s))
     return sum(results, Tally()), "\n".join(texts)
 
 
@@ -142,27 +149,32 @@ def usual_simulator():
     return simulator(BUILD, *SEEDS["normal"], spare_time.LIMIT_S)
 
 
-# Of the full tests, beside those with real daemons. The simulator is last, because it keeps all cores busy to its end.
-IN_SPARE_TIME = {
-    "build": lambda: build(BUILD),
-    "the package of the last build": lambda: succeeds(["tests/machines/former.py"], spare_time.LIMIT_S),
-    "build with sanitizers": sanitized_build,
-    "transcripts with sanitizers, and every deliberate breakage is found": mutations,
-    "address and undefined-behaviour sanitizers": with_sanitizers,
-    f"checks, with {HEADERS} headers, and clang-tidy on {TIDY_FILES} files at most":
-        lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", f"MAINSTAY_HEADERS_MAX={HEADERS}",
-                         "tests/checks/run.py"], spare_time.LIMIT_S),
-    "simulator": lambda: long_simulator(*SEEDS["full"], spare_time.LIMIT_S),
-}
+def checks():
+    return counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", f"MAINSTAY_HEADERS_MAX={HEADERS}",
+                    "tests/checks/run.py"], spare_time.LIMIT_S)
 
 
-def report(name, run=None):
+def spare_suites(level):
+    """These run beside the tests with real daemons. The simulator is last, because it keeps all cores busy."""
+    only_long = [("the package of the last build",
+                  functools.partial(succeeds, ["tests/machines/former.py"], spare_time.LIMIT_S)),
+                 ("unit tests with sanitizers", sanitized_unit_tests)]
+    return [("build", functools.partial(build, BUILD)),
+            *(only_long if level == "long" else []),
+            ("build with sanitizers", sanitized_build),
+            (f"checks, with {HEADERS} headers, and clang-tidy on {TIDY_FILES} files at most", checks),
+            ("transcripts with sanitizers, and every deliberate breakage is found", mutations),
+            ("seeds with sanitizers", sanitized_seeds),
+            ("simulator", functools.partial(long_simulator, *SEEDS[level], spare_time.LIMIT_S))]
+
+
+def report(name, run, in_spare_time=False):
     """Runs a suite. Returns its tally, its last line, and what is not well."""
     begin, used = time.monotonic(), sum(os.times()[:4])
     print(f"==> {name}", flush=True)
-    result, text = (run or IN_SPARE_TIME[name])()
+    result, text = run()
     # Work in spare time takes as long as the other tests let it, so its processor time says more.
-    cost = "" if run else f", {sum(os.times()[:4]) - used:.0f} s of a processor"
+    cost = f", {sum(os.times()[:4]) - used:.0f} s of a processor" if in_spare_time else ""
     line = f"    {name}: {result} ({time.monotonic() - begin:.1f} s{cost})"
     print(f"{text}\n{line}" if text.strip() else line, flush=True)
     return result, line, f"==> not well: {name}\n{tally.tail(text, 40)}" if result.failed or result.skipped else ""
@@ -174,7 +186,7 @@ def succeeds(command, limit_s):
 
 
 def run_quick():
-    built = report("build")
+    built = report("build", lambda: build(BUILD))
     if built[0].failed:
         return [built]
     return [built, report(*UNIT_TESTS), report("simulator", lambda: simulator(BUILD, *SEEDS["quick"], 60)),
@@ -183,7 +195,7 @@ def run_quick():
 
 def run_normal():
     """The unit tests and the smoke tests mostly wait, so the simulator runs beside them."""
-    built = report("build")
+    built = report("build", lambda: build(BUILD))
     if built[0].failed:
         return [built]
     with spare_time.workers() as workers:
@@ -193,10 +205,12 @@ def run_normal():
         return [built, *done, simulated.get()]
 
 
-def run_full():
+def run_full(level):
     """The tests with real daemons mostly wait. So they begin as early as they can, and all else runs beside them."""
     # Short stacks of allocations save a third of the time. Run a failing program by hand to see the whole ones.
     os.environ.setdefault("ASAN_OPTIONS", "malloc_context_size=3:quarantine_size_mb=32")
+    if level == "full":
+        os.environ.setdefault("MAINSTAY_UPGRADE_FROM", "")  # no former commit: this build stands in for it
     # Beside the build, because it waits for the mirror. If it fails, the machines' suite tries again and says why.
     threading.Thread(target=tally.run, args=([sys.executable, "tests/machines/base.py"], 900)).start()
     done = [report("Debian packages", lambda: succeeds(["./dev", "package"], spare_time.LIMIT_S)),
@@ -204,23 +218,25 @@ def run_full():
     if any(result.failed for result, _, _ in done):
         return done
     with spare_time.workers() as workers, concurrent.futures.ThreadPoolExecutor(1) as thread:
-        beside = workers.imap(report, IN_SPARE_TIME)
+        built, *beside = [workers.apply_async(report, (*suite, True)) for suite in spare_suites(level)]
         done.append(report("end to end", lambda: counted(["tests/endtoend/run.py"], 2400)))
         campaigned = thread.submit(report, "campaign", campaign)
-        # The unit tests need the build, and the machines need the package of the last build.
-        done += [next(beside), report(*UNIT_TESTS), next(beside)]
+        done += [built.get(), report(*UNIT_TESTS)]
+        if level == "long":
+            beside[0].wait()  # the machines need the package of the last build
         done.append(report("Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 2400)))
-        done += [campaigned.result(), *beside]
+        done += [campaigned.result(), *(suite.get() for suite in beside)]
     # Not in spare time: libFuzzer takes a slow input for a hang.
     return done + [report("the fuzzers' corpus", lambda: counted(["tests/fuzz/run.py", "--replay"], 1200))]
 
 
 def main(arguments):
-    if arguments not in ([], ["--quick"], ["--full"]):
-        print("usage: ./dev test [--quick | --full]", file=sys.stderr)
+    runs = {(): run_normal, ("--quick",): run_quick, ("--full",): lambda: run_full("full"),
+            ("--long",): lambda: run_full("long")}
+    if tuple(arguments) not in runs:
+        print("usage: ./dev test [--quick | --full | --long]", file=sys.stderr)
         return 2
-    run = {"--quick": run_quick, "--full": run_full}[arguments[0]] if arguments else run_normal
-    results, lines, failures = zip(*run())
+    results, lines, failures = zip(*runs[tuple(arguments)]())
     total = sum(results, Tally())
     # Once more, where nobody has to look for it.
     print("\n".join([*filter(None, failures), "==> all", *lines, str(total)]))

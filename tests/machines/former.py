@@ -14,8 +14,10 @@ ROOT = os.path.abspath(os.path.dirname(__file__) + "/../..")
 
 
 def commit():
-    """None in a tree without that history: a tar file, a shallow clone."""
+    """None in a tree without that history (a tar file, a shallow clone), or if the variable is empty."""
     wanted = os.environ.get("MAINSTAY_UPGRADE_FROM", LAST_BUILD)
+    if not wanted:
+        return None
     found = subprocess.run(["git", "rev-parse", "--verify", wanted + "^{commit}"], cwd=ROOT, capture_output=True,
                            text=True)
     return found.stdout.strip() if found.returncode == 0 else None

@@ -140,11 +140,12 @@ class Machines:
 
     @staticmethod
     def wait(what, predicate, limit_s=60):
-        end = time.monotonic() + limit_s
-        while time.monotonic() < end:
+        begin = time.monotonic()
+        while (waited := time.monotonic() - begin) < limit_s:
             if found := predicate():
                 return found
-            time.sleep(0.1)  # pace: a machine can only be asked
+            # Each question starts several programs, so a long wait asks less often.
+            time.sleep(min(0.1 + waited / 10, 0.5))  # pace: a machine can only be asked
         raise AssertionError(f"after {limit_s} s still not: {what() if callable(what) else what}")
 
     def close(self):

@@ -1,6 +1,7 @@
 """A cluster of a former build is upgraded node by node, while a client asks.
 
-former.py makes that build. In a tree without history, this build stands in under a lower version number.
+former.py makes that build. In a tree without history, and in `./dev test --full`, this build stands in under a lower
+version number.
 """
 import os
 import shutil
