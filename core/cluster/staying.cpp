@@ -14,6 +14,17 @@ bool owns_something(const state& now, node_id node) {
                        [node](const auto& item) { return item.second.active() && item.second.owner == node; });
 }
 
+bool has_no_active_package(const state& now) {
+    return std::ranges::none_of(now.packages, [](const auto& item) { return item.second.active(); });
+}
+
+// An administrator's fence of one of two voters ends in a tie-break.
+bool is_meant_to_be_fenced(const state& now, node_id node) {
+    const auto found = now.nodes.find(node);
+    return found != now.nodes.end() && (found->second.status == node_status::fenced ||
+                                        !found->second.fence_asked_by.empty() || now.being_fenced(node));
+}
+
 }  // namespace
 
 bool is_shutting_down(const state& now, node_id node) {
@@ -112,11 +123,11 @@ bool all_rest_for_power(const state& now) {
         if (!item.halted || !now.lacks_power(id)) return false;
         ++up;
     }
-    return up > 2 && std::none_of(now.packages.begin(), now.packages.end(),
-                                  [](const auto& item) { return item.second.active(); });
+    return up > 2 && has_no_active_package(now);
 }
 
 bool is_spared_in_tie(const state& now, std::size_t silent, node_id node) {
+    if (now.halted && has_no_active_package(now) && !is_meant_to_be_fenced(now, node)) return true;
     return silent >= 2 && stay_of(now, node) >= stay::halted && (has_finished_its_halt(now) || all_rest_for_power(now));
 }
 

@@ -58,6 +58,7 @@ void note_that_machine_stops(state& now, node_id node, boot_id life);
 // cluster, no node has more to do than the others.
 [[nodiscard]] bool all_rest_for_power(const state& now);
 
+// A halted cluster without an active package fences no node for a tie, unless somebody has asked for that fence.
 // In a cluster that rests, a node keeps its vote when it stops. Its silence is no reason for a fence then: no package
 // needs a quorum, and the fence would switch a machine on that somebody has shut down. `silent` voters are in its half.
 [[nodiscard]] bool is_spared_in_tie(const state& now, std::size_t silent, node_id node);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/staying.hpp"
 #include "node/peers/fork.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/own_links.hpp"
@@ -97,6 +98,7 @@ std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attemp
 std::string waits_for_voters(const view& now, time_point since, const std::set<std::string>& other_key) {
     std::string missing;
     bool may_be_off = true;
+    bool are_spared = now.state.halted;
     std::size_t here = 0;
     const auto& set = now.raft.active().back().set;
     for (const auto& member : set.voters) {
@@ -105,12 +107,15 @@ std::string waits_for_voters(const view& now, time_point since, const std::set<s
         } else {
             missing += (missing.empty() ? "" : ", ") + now.state.node_name(member.node);
             may_be_off = may_be_off && !other_key.contains(now.state.node_name(member.node));
+            are_spared = are_spared && cluster::is_spared_in_tie(now.state, set.voters.size() / 2, member.node);
         }
     }
     auto text = std::to_string(here) + " of " + std::to_string(set.voters.size()) + " voters are here";
     text += (missing.empty() ? ", an election is under way" : ": waiting for " + missing) + seconds(now.at - since);
-    if (!missing.empty() && !now.settled() && 2 * here == set.voters.size())
-        text.append("; a node whose service has just started fences nobody")
+    are_spared = are_spared && set.kind == consensus::tie_break::proof;
+    if (!missing.empty() && (are_spared || !now.settled()) && 2 * here == set.voters.size())
+        text.append(are_spared ? "; a halted cluster fences nobody"
+                               : "; a node whose service has just started fences nobody")
             .append(may_be_off ? ". If they stay off: hactl cluster run --certify-down NODE" : "");
     for (const auto& [id, known] : now.heard.all()) {
         if (now.is_silent(id) || known.last.commit <= now.raft.last_index()) continue;

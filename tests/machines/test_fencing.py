@@ -139,6 +139,17 @@ class Fencing(MachinesCase):
         self.assertIn("by bmc, after a failure of pdu", self.on("node2", "hactl node fence node1 --yes"))
         self.until("node2", "hactl status --json", "pdu did not switch node1 off")
 
+    def test_a_halted_pair_leaves_a_machine_off(self):
+        self.form_as_the_readme_says()
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        self.on("node1", "hactl cluster halt --yes")
+        self.machines.cut_power("node2")
+        self.until("node1", "hactl status", "a halted cluster fences nobody")
+        self.assertIn("--certify-down", self.on("node1", "hactl status"))
+        self.on("node1", "echo node2 | hactl cluster run --certify-down node2; hactl cluster run")
+        self.runs_on("node1")
+        self.assertFalse(self.machines.has_power("node2"))
+
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)
         self.until("node2", "hactl status", "any one of 2 nodes")

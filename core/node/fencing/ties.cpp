@@ -166,22 +166,22 @@ void ask_arbitrators(turn& now, tie_attempt& attempt) {
     if (attempt.open.empty()) attempt.again = now.at + refused_again;
 }
 
-bool has_stopped_with_its_vote(const view& now, const consensus::tie_wanted& wanted, node_id target) {
+bool is_left_in_peace(const view& now, const consensus::tie_wanted& wanted, node_id target) {
     return wanted.kind == consensus::tie_break::proof &&
-           cluster::is_spared_in_tie(now.state, wanted.silent.size(), target);
+           cluster::is_spared_in_tie(now.state, wanted.silent.size(), target) && !silent_for_ever(now, wanted, target);
 }
 
 // Fences all of the silent half at once; one confirmed power-off breaks the tie. A proof names the life that was known
 // when the request was sent (R4b, C2).
 void fence_for_tie(turn& now, tie_attempt& attempt, std::vector<cluster::fence_request>& fences) {
     auto heard = [&](node_id target) { return is_heard_in(now, attempt.wanted, target); };
-    const auto& silent = attempt.wanted.silent;
+    auto silent = attempt.wanted.silent;
+    std::erase_if(silent, [&](node_id target) { return is_left_in_peace(now, attempt.wanted, target); });
     bool others = !std::all_of(silent.begin(), silent.end(), heard) && !attempt.fence_failed;
     // A node that was stopped in good order is the last to be fenced.
     auto stopped = [&](node_id target) { return cluster::stay_of(now.state, target) == cluster::stay::stopping; };
     bool all_stopped = std::all_of(silent.begin(), silent.end(), stopped);
     for (auto target : silent) {
-        if (has_stopped_with_its_vote(now, attempt.wanted, target)) continue;
         if (stopped(target) && !all_stopped && !attempt.fence_failed) continue;
         bool spared =
             others || !(silent_for_ever(now, attempt.wanted, target) || is_deaf_to(now, attempt.wanted, target));
@@ -273,8 +273,8 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
     if (now.at < now.clock.judge_after || now.replicated.stopped_applying()) return fences;
     if (now.self.leaves) return fences;  // it needs no quorum any more, and may have gone before the device answers
     for (const auto& wanted : now.raft.ties_wanted()) {
-        auto has_stopped = [&](node_id target) { return has_stopped_with_its_vote(now, wanted, target); };
-        if (std::all_of(wanted.silent.begin(), wanted.silent.end(), has_stopped)) continue;
+        auto is_spared = [&](node_id target) { return is_left_in_peace(now, wanted, target); };
+        if (std::all_of(wanted.silent.begin(), wanted.silent.end(), is_spared)) continue;
         auto found = std::find_if(ties_.begin(), ties_.end(), [&](const auto& item) {
             return item.wanted.version == wanted.version && item.wanted.set_term == wanted.set_term &&
                    item.wanted.half == wanted.half;
