@@ -40,6 +40,7 @@
 #include "runtime/links.hpp"
 #include "runtime/machine_stop.hpp"
 #include "runtime/machine_watch.hpp"
+#include "runtime/own_files.hpp"
 #include "runtime/own_troubles.hpp"
 #include "runtime/plugin/user_door.hpp"
 #include "runtime/plugin_hosts.hpp"
@@ -712,6 +713,8 @@ private:
     }
     void act(const node::left& item) {
         log_line(item.clean ? "info" : "error", "this node leaves: " + item.text);
+        // The next start resets the machine. The Debian package sees this mark, and leaves the service stopped.
+        if (!item.clean) (void)replace_file(options_.run_dir + "-halt-failed", item.text + '\n', 0600);
         end_for_good();
     }
     void act(const node::look_at_programs& item) {

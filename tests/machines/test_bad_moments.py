@@ -1,5 +1,5 @@
 """Ordinary commands of an administrator at a bad moment: during a start, an upgrade or a repair."""
-from case import MachinesCase
+from case import INSTALL, MachinesCase
 
 SLOW_UNIT = "[Service]\nExecStartPre=/bin/sh -c '[ ! -e /run/slow ] || sleep 1000'\nExecStart=/bin/sleep 5000\n"
 BY_SYSTEMCTL = "#!/bin/sh\ncase $1 in start | stop) exec systemctl $1 app ;; esac\n"
@@ -35,6 +35,14 @@ class BadMoments(MachinesCase):
         self.until("node1", "systemctl show -p SubState app", "start-pre")
         self.on("node1", "timeout 60 dpkg -i mainstay_0*.deb >/tmp/said 2>&1 || { cat /tmp/said; false; }")
         self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
+
+    def test_an_upgrade_does_not_start_a_service_that_would_reset_the_machine(self):
+        self.boot(1)
+        self.machines.write("node1", "/opt/stuck", "#!/bin/sh\ntest $1 != stop\n", 0o755)
+        self.machines.write("node1", "/root/x.conf", "package_name x\nnode_name node1\nexternal_script /opt/stuck\n")
+        self.on("node1", f"{INSTALL}; hactl cluster init one; hactl package add x.conf; systemctl stop mainstay")
+        self.assertIn("failed to halt and may be active still: x", self.on("node1", INSTALL))
+        self.refused("node1", "systemctl is-active mainstay")
 
     def test_an_upgrade_that_has_given_up_attaches_later(self):
         self.form_as_the_readme_says()
