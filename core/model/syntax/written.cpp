@@ -40,6 +40,22 @@ std::string without_mark(const std::string& text) {
     return out;
 }
 
+// The defaults of these keywords depend on the fencing. If we wrote them out, they would stay when the fencing changes.
+std::string without_implied_lines(const configuration& config, std::string text, const std::string& former) {
+    problems ignored;
+    const auto written = split_statements("", former, ignored);
+    for (const char* keyword : {"on_quorum_loss", "lease_halt_timeout"}) {
+        const auto all = split_statements("", text, ignored);
+        const auto line = std::ranges::find_if(all, [keyword](const auto& said) { return said.keyword == keyword; });
+        auto is_same = [&](const auto& said) { return said.keyword == keyword && said.rest == line->rest; };
+        if (line == all.end() || std::ranges::any_of(written, is_same)) continue;
+        const auto piece = whole_lines(text).at(line->where.line - 1);
+        auto shorter = std::string(text).erase(static_cast<std::size_t>(piece.data() - text.data()), piece.size());
+        if (means_the_same(config, "", shorter)) text = std::move(shorter);
+    }
+    return text;
+}
+
 // Empty if the configuration has no such chapter.
 std::string chapter_text(const configuration& config, const std::string& name, const std::string& written) {
     auto former = without_mark(written);
@@ -47,7 +63,8 @@ std::string chapter_text(const configuration& config, const std::string& name, c
     if (canonical.empty()) return {};
     if (means_the_same(config, name, former)) return former.ends_with('\n') ? former : former + '\n';
     for (auto what : {leave_out::defaults_and_subnets, leave_out::defaults, leave_out::nothing})
-        if (auto text = reworded(canonical, former, what); means_the_same(config, name, text)) return text;
+        if (auto text = reworded(canonical, former, what); means_the_same(config, name, text))
+            return name.empty() ? without_implied_lines(config, std::move(text), former) : text;
     return canonical;
 }
 

@@ -68,6 +68,21 @@ TEST_CASE("files follow a change") {
     }
 }
 
+TEST_CASE("a default that depends on the fencing is not written out") {
+    const std::string nodes = "node_name n1\nnode_name n2\n";
+    const std::string guests =
+        "fencing none\ntie_break arbitrator\n" + nodes + "arbitrator_name tie\n  arbitrator_plugin arbitrator-server\n";
+    auto follows = [](const std::string& here, const std::string& elsewhere) {
+        const std::vector<named_text> files{{"/e/cluster.conf", "cluster_name c\n" + here}};
+        const auto after = parse_files(std::vector<named_text>{{"other", "cluster_name c\n" + elsewhere}}).config;
+        return follow_change(files, parse_files(files).config, after, "/e").at(0).text;
+    };
+    CHECK_THAT(follows(nodes, guests), Contains("fencing none") && !Contains("on_quorum_loss") && !Contains("lease_"));
+    CHECK_THAT(follows("on_quorum_loss halt\n" + nodes, nodes), !Contains("on_quorum_loss"));
+    CHECK_THAT(follows(nodes, "on_quorum_loss reset\n" + guests), Contains("on_quorum_loss reset"));
+    CHECK_THAT(follows("on_quorum_loss reset\n" + nodes, "member_timeout 2s\n" + nodes), Contains("loss reset"));
+}
+
 TEST_CASE("a comment is no mark of a configuration") {
     CHECK(marked_configuration("# configuration of the shop\n").empty());
     CHECK(marked_configuration("# configuration 4f: cluster apply refuses this text\n") == "4f");
