@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Builds and runs the suites; the last line is `N passed, N failed, N skipped`. usage: run.py [--quick | --full | --long]
+"""Builds and runs the suites; the last line is `N passed, N failed, N skipped`.
+usage: run.py [--quick | --full | --long]
 
 A program that is missing, crashes or does not end counts as failed. Nothing is skipped by itself.
 """

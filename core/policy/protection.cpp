@@ -223,8 +223,32 @@ std::vector<fault> single_faults(const cluster::state& state, const standing& no
     return examiner(state, now).run();
 }
 
+namespace {
+
+std::set<std::pair<fault::kind, std::string>> survived_faults(const cluster::state& state, const standing& now) {
+    std::set<std::pair<fault::kind, std::string>> survived;
+    for (const auto& one : single_faults(state, now))
+        if (one.why.empty()) survived.emplace(one.what, one.name);
+    return survived;
+}
+
+// A device that was not in use has not been probed yet.
+bool ends_when_devices_answer(const cluster::state& state, standing now, const fault& lost) {
+    if (now.devices_unseen.empty()) return false;
+    now.devices_unseen.clear();
+    return survived_faults(state, now).contains({lost.what, lost.name});
+}
+
+}  // namespace
+
 std::vector<std::string> protection_lost(const cluster::state& state, const standing& now,
                                          const configuration& wanted) {
+    // A halted cluster breaks no tie. What counts is the protection that it will have when it runs again.
+    if (state.halted) {
+        auto running = state;
+        running.halted = false;
+        return protection_lost(running, now, wanted);
+    }
     auto after = state;
     cluster::command item;
     item.body = cluster::configure{print_configuration(wanted), {}};
@@ -245,15 +269,17 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
     then.heard_on.clear();  // the links may change, so their present state says nothing
     for (auto* list : {&then.present, &then.voters, &then.without_store})
         std::erase_if(*list, [&after](node_id node) { return !after.nodes.contains(node); });
-    std::set<std::pair<fault::kind, std::string>> survived;
-    for (const auto& one : single_faults(state, now))
-        if (one.why.empty()) survived.emplace(one.what, one.name);
+    const auto survived = survived_faults(state, now);
     std::vector<std::string> lost;
-    for (const auto& one : single_faults(after, then))
-        if (!one.why.empty() &&
-            survived.contains({one.what, former_name(one, state.config.cluster, after.config.cluster)}))
-            lost.push_back("PROTECTION gets worse: the loss of " + std::string(to_string(one.what)) + " " + one.name +
-                           " would not be survived any more: " + one.why);
+    for (const auto& one : single_faults(after, then)) {
+        if (one.why.empty() ||
+            !survived.contains({one.what, former_name(one, state.config.cluster, after.config.cluster)}))
+            continue;
+        lost.push_back("PROTECTION gets worse: the loss of " + std::string(to_string(one.what)) + " " + one.name +
+                       " would not be survived any more: " + one.why);
+        if (ends_when_devices_answer(after, then, one))
+            lost.back() += ". That ends when the fencing device is seen to work";
+    }
     return lost;
 }
 

@@ -132,10 +132,13 @@ private:
         auto more = wait_for_lease(core_.look(), now_, {}) - lease_proof_of(core_.times(), {}).total();
         auto seconds = std::chrono::duration_cast<std::chrono::seconds>(more);
         if (seconds.count() < 2) return {};
-        bool by_halt = state_.longest(core_.times()).halt_timeout > core_.times().halt_timeout;
-        return "a failover may take " + duration_text(seconds) + " longer than configured, because " +
-               (by_halt ? "lease_halt_timeout was once longer. hactl cluster halt and hactl cluster run end that"
-                        : "the lease was once longer. That runs out. Until then it begins again when a daemon starts");
+        const auto head = "a failover may take " + duration_text(seconds) + " longer than configured, because ";
+        const auto by_halt = state_.longest(core_.times()).halt_timeout - core_.times().halt_timeout;
+        constexpr auto of_halt =
+            "lease_halt_timeout was once longer. hactl cluster halt and hactl cluster run end that";
+        if (by_halt.count() > 0 && more - by_halt < std::chrono::seconds(2)) return head + of_halt;
+        return head + "the lease was once longer. That runs out. Until then it begins again when a daemon starts" +
+               (by_halt.count() > 0 ? ". But " + duration_text(by_halt) + " will stay, because " + of_halt : "");
     }
 
     static std::string unlisted_hint(const std::string& name) {

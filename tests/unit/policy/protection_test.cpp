@@ -67,6 +67,21 @@ TEST_CASE("before a change is applied, what it takes away is said") {
     CHECK(policy::protection_lost(s.lab.state, s.now, *same).empty());
 }
 
+TEST_CASE("a change that begins to rely on a device says that it only has to be seen working") {
+    const std::string on_n2 = "package_name db\n  node_name n2\n  node_name n1\n";
+    situation s(text(strip, "fencing none") + on_n2);
+    s.lab.run("db", n2);
+    // Only n1 itself could fence n2, and it has not heard from the device yet.
+    s.lab.say(cluster::cluster_event{n3, "strip", cluster::device_event, "alarm", {{"target", "n3"}}});
+    s.now.devices_unseen = {"strip"};
+    auto wanted = cluster::parse_canonical(text(strip) + on_n2);
+    REQUIRE(wanted);
+    const auto lost = policy::protection_lost(s.lab.state, s.now, *wanted);
+    auto ends = [](const std::string& line) { return line.ends_with("when the fencing device is seen to work"); };
+    CAPTURE(lost);
+    CHECK(std::ranges::any_of(lost, ends));
+}
+
 TEST_CASE("links that only swap their names take no protection away") {
     auto all = text(two_strips) + "  ip_subnet 10.77.0.0/24\n    ip_address 10.77.0.100\n";
     situation s(all);
