@@ -145,7 +145,7 @@ class Fencing(MachinesCase):
         self.on("node1", "hactl cluster halt --yes")
         self.machines.cut_power("node2")
         self.until("node1", "hactl status", "a halted cluster fences nobody")
-        self.assertIn("--certify-down", self.on("node1", "hactl status"))
+        self.assertIn("--certify-down", self.refused("node1", "hactl status"))
         self.on("node1", "echo node2 | hactl cluster run --certify-down node2; hactl cluster run")
         self.runs_on("node1")
         self.assertFalse(self.machines.has_power("node2"))
