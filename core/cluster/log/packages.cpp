@@ -28,11 +28,6 @@ void switched_off(fold& at, package_state& item, const std::string& reason) {
     drop_wish(item);
 }
 
-// The halt came sooner than a start is known to end. Such a halt has little to do, so it says nothing about the next.
-bool halts_an_early_start(const package_state& item) {
-    return !item.start_took || between(item.start_by.when, item.phase_by.when) < item.start_took;
-}
-
 // SG 4.9 and 5.3: what each end does to the flags.
 void failed_or_halted(fold& at, package_state& item, const package_report& body, const std::string& reason) {
     if (body.what != report::halted) item.failed = true;
@@ -46,7 +41,7 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
         if (item.wish.node == body.node) item.wish.node = node_id{};
     }
     bool whole = at.state.runs_partly(body.package) == nullptr;
-    if (body.what == report::halted && item.phase == package_phase::halting && whole && !halts_an_early_start(item))
+    if (body.what == report::halted && item.phase == package_phase::halting && whole)
         item.halt_took = between(item.phase_by.when, at.entry.when);
     switch (body.what) {
         case report::start_exit_1:

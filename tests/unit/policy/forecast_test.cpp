@@ -82,20 +82,6 @@ TEST_CASE("a node that fails: detection, fence, start elsewhere, and what nobody
     CHECK_FALSE(package(seen, "db").interrupted);
 }
 
-TEST_CASE("the halt of a start that was broken off does not count as the last halt") {
-    forecast_lab lab;
-    REQUIRE(lab.start("web", n1).accepted);
-    lab.index.value += 9;
-    lab.report("web", cluster::report::running);
-    lab.say(cluster::package_halt{"web", {1}, "test"});
-    lab.index.value += 2;
-    lab.report("web", cluster::report::halted);
-    REQUIRE(lab.start("web", n2).accepted);
-    REQUIRE(lab.say(cluster::package_halt{"web", {2}, "test"}).accepted);
-    REQUIRE(lab.report("web", cluster::report::halted).accepted);
-    CHECK(lab.package("web").halt_took == 3 * second);
-}
-
 TEST_CASE("how long the last start and halt took is known; the halt of a moved package is part of its outage") {
     forecast_lab lab;
     lab.run("web", n1);
