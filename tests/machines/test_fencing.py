@@ -146,7 +146,9 @@ class Fencing(MachinesCase):
         self.machines.cut_power("node2")
         self.until("node1", "hactl status", "a halted cluster fences nobody")
         self.assertIn("--certify-down", self.refused("node1", "hactl status"))
-        self.on("node1", "echo node2 | hactl cluster run --certify-down node2; hactl cluster run")
+        # The promise is refused while the last beats of node2 are fresh.
+        self.until("node1", "echo node2 | hactl cluster run --certify-down node2", "goes on without them")
+        self.on("node1", "hactl cluster run")
         self.runs_on("node1")
         self.assertFalse(self.machines.has_power("node2"))
 
