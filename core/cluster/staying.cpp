@@ -18,7 +18,7 @@ bool has_no_active_package(const state& now) {
     return std::ranges::none_of(now.packages, [](const auto& item) { return item.second.active(); });
 }
 
-// An administrator's fence of one of two voters ends in a tie-break.
+// When an administrator fences one of two voters, the other one needs the tie-break to get a quorum again.
 bool is_meant_to_be_fenced(const state& now, node_id node) {
     const auto found = now.nodes.find(node);
     return found != now.nodes.end() && (found->second.status == node_status::fenced ||

@@ -243,7 +243,8 @@ bool ends_when_devices_answer(const cluster::state& state, standing now, const f
 
 std::vector<std::string> protection_lost(const cluster::state& state, const standing& now,
                                          const configuration& wanted) {
-    // A halted cluster breaks no tie. What counts is the protection that it will have when it runs again.
+    // A halted cluster fences no node for a tie, so a change of its fencing would seem to take nothing away.
+    // We therefore judge the cluster as if it ran.
     if (state.halted) {
         auto running = state;
         running.halted = false;

@@ -142,7 +142,7 @@ bool leaves_a_unit_behind(const std::string& command) {
     return starts;
 }
 
-// A line that does more may only run a job in a container, before its own server.
+// A line with other programs does not count, because its container may be only a job before the real server.
 bool leaves_a_container_behind(const std::string& command) {
     bool starts = false;
     for (auto& each : simple_commands_of(command)) {
