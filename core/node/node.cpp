@@ -289,7 +289,7 @@ void node::publish(turn& now) {
 
 std::string node::waiting_for(time_point at) const {
     return mainstay::node::waiting_for(look(at), fencing_.tied(), formation_.refusal(), alarms_.store_trouble(),
-                                       links_.other_key());
+                                       {links_.other_key(), formation_.kept_out(look(at))});
 }
 
 // ---- the whole state as bytes --------------------------------------------------------------------

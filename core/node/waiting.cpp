@@ -95,8 +95,9 @@ std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attemp
     return {};
 }
 
-std::string waits_for_voters(const view& now, time_point since, const std::set<std::string>& other_key) {
+std::string waits_for_voters(const view& now, time_point since, const not_off& senders) {
     std::string missing;
+    std::string without_store;
     bool may_be_off = true;
     bool are_spared = now.state.halted;
     std::size_t here = 0;
@@ -105,8 +106,10 @@ std::string waits_for_voters(const view& now, time_point since, const std::set<s
         if (member.node == now.self.id || !now.is_silent(member.node)) {
             ++here;
         } else {
-            missing += (missing.empty() ? "" : ", ") + now.state.node_name(member.node);
-            may_be_off = may_be_off && !other_key.contains(now.state.node_name(member.node));
+            const auto name = now.state.node_name(member.node);
+            missing += (missing.empty() ? "" : ", ") + name;
+            if (std::ranges::contains(senders.empty_store, name)) without_store = name;
+            may_be_off = may_be_off && !senders.other_key.contains(name) && without_store.empty();
             are_spared = are_spared && cluster::is_spared_in_tie(now.state, set.voters.size() / 2, member.node);
         }
     }
@@ -131,6 +134,10 @@ std::string waits_for_voters(const view& now, time_point since, const std::set<s
         return text + ". It has the only vote, so nothing goes on without it. " + (alone ? taken_out + ". " : "") +
                "If " + missing +
                " is gone for good, see \"The machine that was stopped last does not come back\" in the manual";
+    if (!without_store.empty())
+        text += ". A machine with an empty store asks to join as " + without_store + ", and has no vote";
+    if (without_store == missing)
+        text += ". Switch it off, run hactl cluster run --certify-down " + missing + ", and switch it on again";
     if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "
@@ -142,7 +149,7 @@ std::string waits_for_voters(const view& now, time_point since, const std::set<s
 }  // namespace
 
 std::string waiting_for(const view& now, const ties& tied, const std::string& join_refused,
-                        const std::string& store_trouble, const std::set<std::string>& other_key) {
+                        const std::string& store_trouble, const not_off& senders) {
     if (auto text = waits_for_admin(now, join_refused, store_trouble)) return *text;
     if (is_led(now)) return "";
     auto since = std::max({now.raft.leader_heard(), now.clock.started_at, now.replicated.led_until()});
@@ -150,7 +157,7 @@ std::string waiting_for(const view& now, const ties& tied, const std::string& jo
         return "its own links, and fences nobody meanwhile: " + now.links.reasons() + seconds(now.at - since);
     if (auto text = waits_in_tie(now, tied.all()); !text.empty()) return text;
     auto old = now.links.has_old_configuration(now);
-    return waits_for_voters(now, since, other_key) + (old.empty() ? "" : ". Also, " + old);
+    return waits_for_voters(now, since, senders) + (old.empty() ? "" : ". Also, " + old);
 }
 
 }  // namespace mainstay::node
