@@ -341,6 +341,19 @@ TEST_CASE("a unit that no node of its package has is an error, unless a script c
     CHECK_THAT(told(bare, {"n1", "n2"}), Catch::Contains("warning" + missing));
 }
 
+TEST_CASE("a unit of the machine itself is refused, also under another name") {
+    auto told = [](const std::string& real_name) {
+        lab all(with_unit("web", ""));
+        for (auto& [node, look] : all.looks) look.seen["unit:web.service"] = good(real_name + " ", false);
+        auto said = all.judged();
+        return said.empty() ? "" : said.front();
+    };
+    for (const char* unit : {"systemd-networkd.service", "NetworkManager.service", "networking.service",
+                             "mainstay.service", "multi-user.target"})
+        CHECK_THAT(told(unit), Catch::Contains("error: resource_param: web.service belongs to the machine itself"));
+    CHECK_THAT(told("network.service"), !Catch::Contains("belongs to the machine"));
+}
+
 TEST_CASE("a unit that would end with the unit of another package is named") {
     auto told = [](const std::string& tie, const std::string& web, const std::string& db = "") {
         lab all(with_unit("web", web) + with_unit("db", db));

@@ -67,6 +67,23 @@ TEST_CASE("before a change is applied, what it takes away is said") {
     CHECK(policy::protection_lost(s.lab.state, s.now, *same).empty());
 }
 
+TEST_CASE("a change to a halted cluster is judged by what the cluster survives when it runs again") {
+    situation s(text(strip));
+    s.now.tie = cluster_config::tie::proof;
+    s.lab.lose(n3);
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    s.lab.say(cluster::package_halt{"web", {1}, "test"});
+    s.lab.report("web", cluster::report::halted);
+    REQUIRE_FALSE(s.lab.state.packages.at("web").active());
+    auto wanted = cluster::parse_canonical(text(strip + "  stonith_node n1\n  stonith_node n3\n"));
+    REQUIRE(wanted);
+    const auto while_it_runs = policy::protection_lost(s.lab.state, s.now, *wanted);
+    REQUIRE_FALSE(while_it_runs.empty());
+    s.lab.state.halted = true;
+    CHECK(policy::protection_lost(s.lab.state, s.now, *wanted) == while_it_runs);
+}
+
 TEST_CASE("a change that begins to rely on a device says that it only has to be seen working") {
     const std::string on_n2 = "package_name db\n  node_name n2\n  node_name n1\n";
     situation s(text(strip, "fencing none") + on_n2);
