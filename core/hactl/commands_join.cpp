@@ -42,12 +42,15 @@ std::string secret_of_joiner(const context& c) {
     return made;
 }
 
+// As for init, "none" stands for no BMC.
+std::string unless_none(const std::string& bmc) { return bmc == "none" ? std::string() : bmc; }
+
 reply<json> ask_once(const context& c, const secret::key& token, const std::string& bmc) {
     json networks = json::array();
     for (const auto& item : own_addresses())
         networks.push_back({{"interface", item.interface}, {"address", item.address}});
     json question{{"name", c.around.node},         {"networks", std::move(networks)},
-                  {"secret", secret_of_joiner(c)}, {"bmc", bmc},
+                  {"secret", secret_of_joiner(c)}, {"bmc", unless_none(bmc)},
                   {"force", c.given.force},        {"facts", runtime::report_of_machine("", "", 0)}};
     auto heard = ask_inviter(c.given.words.front(), join_port_of(c.given), token,
                              question.dump(-1, ' ', false, json::error_handler_t::replace));
@@ -174,7 +177,8 @@ exit_code join_again(context& c, const std::string& found) {
                                      cluster.name.empty() ? "a cluster" : "cluster " + cluster.name,
                                      has_files ? "If it is still a node there: systemctl enable --now mainstay. " : "",
                                      how_to_leave(c)));
-    if (auto wrong = against_other_bmc(cluster, c.around.node, c.given.bmc); !wrong.empty()) return refuse(c, wrong);
+    if (auto wrong = against_other_bmc(cluster, c.around.node, unless_none(c.given.bmc)); !wrong.empty())
+        return refuse(c, wrong);
     auto advice =
         ". This machine still has the files of an earlier join. If the key was changed since, copy "
         "/etc/mainstay/key from another node and restart the service. If it was removed since, this join waits "

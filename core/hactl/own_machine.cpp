@@ -34,8 +34,11 @@ bool is_bridge_inside(const std::string& name) {
     if (!std::filesystem::exists(folder + "/bridge", none)) return false;
     for (const auto& port : std::filesystem::directory_iterator(folder + "/brif", none)) {
         auto outside = "/sys/class/net/" + port.path().filename().string();
-        for (const char* mark : {"/device", "/bonding", "/lower"})
-            if (std::filesystem::exists(outside + mark, none)) return false;
+        // A VLAN or a macvlan has an entry such as lower_eth0.
+        for (const auto& entry : std::filesystem::directory_iterator(outside, none))
+            if (auto mark = entry.path().filename().string();
+                mark == "device" || mark == "bonding" || mark.starts_with("lower_"))
+                return false;
     }
     return true;
 }
@@ -158,8 +161,10 @@ std::vector<own_network> own_addresses() {
 std::vector<own_network> own_networks() {
     std::set<std::pair<std::string, bool>> seen;
     std::vector<own_network> out;
+    // An alias such as eth0:1 is only a further address of eth0.
     for (auto& item : own_addresses())
-        if (seen.emplace(item.interface, item.v6).second) out.push_back(std::move(item));
+        if (seen.emplace(item.interface.substr(0, item.interface.find(':')), item.v6).second)
+            out.push_back(std::move(item));
     return out;
 }
 

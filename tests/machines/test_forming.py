@@ -89,6 +89,14 @@ class Forming(MachinesCase):
         self.leaves_nothing("node1", f"echo wrong >password; {INIT}", "password", "--force")
         self.on("node1", "echo secret >password")
         self.leaves_nothing("node1", "hactl cluster init portal --fence '/no/such/program %n %a'", "/no/such/program")
+        # An alias is no second network. A bridge whose port is a stacked interface is one.
+        self.on("node1", "ip address add 10.77.0.150/24 dev eth0 label eth0:1; ip link add br9 up type bridge; "
+                         "ip link add link eth0 name upper master br9 up type macvlan")
+        self.on("node1", "ip address add 10.99.0.1/24 dev br9")
+        said = self.refused("node1", "hactl cluster init portal --fence '/no/such/program %n %a'")
+        self.assertIn("10.99.0.1", said)
+        self.assertNotIn("10.77.0.150", said)
+        self.on("node1", "ip link del upper; ip link del br9")
         join = self.join_line(f"{INIT} || test $? = 7")
         self.assertEqual(self.join_line(INIT), join)
         self.assertIn("belongs to cluster portal", self.refused("node1", "hactl cluster init other"))
@@ -117,6 +125,7 @@ class Forming(MachinesCase):
     def mistakes_of_join(self, join):
         before = self.on("node1", "hactl cluster get")
         self.leaves_nothing("node2", join, "--bmc ADDRESS")
+        self.leaves_nothing("node2", f"{join} --bmc none", "--bmc ADDRESS")
         self.leaves_nothing("node2", join.replace("- <<<", "") + " --bmc 10.77.0.12", "can read a command line")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.11", "10.77.0.11")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.19", "10.77.0.19", "--force")
