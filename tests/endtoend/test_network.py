@@ -119,6 +119,9 @@ class SharedPort(MainstayCase):
         self.route_over_eth1("add")
         self.lab.wait(lambda: f"it is not: {self.said()}", lambda: self.said() == (
             [warning.format("node2, node3")], "links eth1 and eth0 share a port on node1, and perhaps on the others"))
+        faults = self.lab.status("node1")["protection"]["faults"]
+        self.assertEqual([(item["name"], item["survived"]) for item in faults if item["kind"] == "link"],
+                         [("eth0", False), ("eth1", False)])
         self.route_over_eth1("del")
         self.lab.wait("it is survived again", lambda: self.said() == ([], None))
         # A second interface on the port, as a VLAN is.

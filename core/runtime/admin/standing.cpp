@@ -1,6 +1,7 @@
 #include "runtime/admin/standing.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "cluster/alarms.hpp"
 #include "runtime/clock.hpp"
@@ -58,12 +59,22 @@ std::vector<policy::fault> faults_seen_here(const cluster::state& state, policy:
     auto faults = policy::single_faults(state, now);
     if (shared.empty()) return faults;
     for (const auto& item : shared) now.heard_on[item.guest].erase(state.find_node(item.peer));
+    const auto why = "links " + shared.front().owner + " and " + shared.front().guest + " share a port on " +
+                     state.node_name(now.self) + ", and perhaps on the others";
     for (const auto& alone : policy::single_faults(state, now)) {
         const auto same = std::ranges::find_if(
             faults, [&alone](const auto& item) { return item.what == alone.what && item.name == alone.name; });
-        if (alone.why.empty() || same == faults.end() || !same->why.empty()) continue;
-        same->why = "links " + shared.front().owner + " and " + shared.front().guest + " share a port on " +
-                    state.node_name(now.self) + ", and perhaps on the others";
+        if (!alone.why.empty() && same != faults.end() && same->why.empty()) same->why = why;
+    }
+    // Links on one port fail together. So the loss of one is survived only if the loss of the other is.
+    for (const auto& item : shared) {
+        auto both =
+            faults | std::views::filter([&item](const auto& one) {
+                return one.what == policy::fault::kind::link && (one.name == item.owner || one.name == item.guest);
+            });
+        if (std::ranges::all_of(both, &std::string::empty, &policy::fault::why)) continue;
+        for (auto& one : both)
+            if (one.why.empty()) one.why = why;
     }
     return faults;
 }
