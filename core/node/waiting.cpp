@@ -136,8 +136,9 @@ std::string waits_for_voters(const view& now, time_point since, const not_off& s
                " is gone for good, see \"The machine that was stopped last does not come back\" in the manual";
     if (!without_store.empty())
         text += ". A machine with an empty store asks to join as " + without_store + ", and has no vote";
-    if (without_store == missing)
-        text += ". Switch it off, run hactl cluster run --certify-down " + missing + ", and switch it on again";
+    if (without_store == missing && 2 * here <= set.voters.size())
+        text += ". If it is " + missing + " itself: switch it off, run hactl cluster run --certify-down " + missing +
+                ", and switch it on again";
     if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "
