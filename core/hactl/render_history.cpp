@@ -72,7 +72,7 @@ std::string render_history(const json& history, const console& to) {
                                     : "... earlier entries: --limit\n",
                         tone::dim);
     for (const auto& entry : member(history, "entries")) out += render_entry(entry, to);
-    return out.empty() ? "The history has no such entry. For entries before its oldest one, see mainstayd.log.\n" : out;
+    return out.empty() ? "No entry of the history matches. Very old entries are only in mainstayd.log.\n" : out;
 }
 
 std::string render_plugins(const json& plugins, const console& to) {

@@ -68,6 +68,10 @@ table::cell stonith_cell(const json& node, std::int64_t now, bool has_quorum) {
         auto state = text_of(device, "state", "unknown");
         auto how = state == "failed" ? tone::bad : tone::plain;
         if (auto from = joined(member(device, "only_from"), ","); !from.empty()) state = "fails from " + from;
+        if (is_set(device, "in_doubt")) {
+            state = "in doubt";
+            how = tone::warn;
+        }
         out.push_back(
             {text_of(device, "name", "-") + ' ' + (state == "unknown" && has_quorum ? "untried" : state), how});
         // Devices are asked only now and then.

@@ -46,7 +46,7 @@ private:
     [[nodiscard]] bool named_arbitrator_works(const std::set<node_id>& left) const;
     [[nodiscard]] bool provable(const std::string& name, const std::set<node_id>& left) const;
     [[nodiscard]] bool has_failed(const stonith_device& device) const;
-    [[nodiscard]] bool is_doubted_for_another(const std::string& node) const;
+    [[nodiscard]] std::string doubt_about_fence(const std::string& node, const std::set<node_id>& askers) const;
     [[nodiscard]] bool works_against(const stonith_device& device, node_id target,
                                      const std::set<node_id>& askers) const;
     [[nodiscard]] bool seen_since(const std::string& node, wall_time failure) const;

@@ -146,11 +146,12 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         if (name.contains('@') || !now_.present.contains(item.owner)) continue;
         auto owner = state_.node_name(item.owner);
         if (auto runs = unmissed(item.owner); !runs.empty()) return runs;
-        if (!provable(owner, left) && is_doubted_for_another(owner))
-            return "its fencing device has just failed for another node, " + name + " may wait";
-        if (!provable(owner, left))
+        if (!provable(owner, left)) {
+            if (auto doubt = doubt_about_fence(owner, left); !doubt.empty())
+                return doubt.append(", ").append(name) += " may wait";
             return std::string("nothing could prove that ").append(owner).append(" is dead, ").append(name) +
                    " would wait";
+        }
         if (waits_for_fence_limit(item.owner, left)) return "fence_limit is used up, " + name + " would wait";
         const auto* config = state_.find_package(name);
         if (config != nullptr && cluster::state::has_spent_failovers(*config, item, now_.at))

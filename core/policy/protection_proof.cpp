@@ -111,12 +111,28 @@ bool examiner::has_failed(const stonith_device& device) const {
     });
 }
 
-bool examiner::is_doubted_for_another(const std::string& node) const {
+// We don't count on a fence of that node. Returns the reason if nobody has seen such a fence fail, and it may well
+// work.
+std::string examiner::doubt_about_fence(const std::string& node, const std::set<node_id>& askers) const {
     const auto& devices = state_.config.cluster.stonith;
-    return !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, node)) &&
-           std::any_of(devices.begin(), devices.end(), [&](const auto& device) {
-               return device.covers(node) && !cluster::fences_in_vain(state_, device) && has_failed(device);
-           });
+    const auto target = state_.find_node(node);
+    if (cluster::ran_on(state_, target)) return {};
+    auto has_failed_for_another = [&](const auto& device) {
+        auto may_reach_it = [&](node_id id) {
+            return id != target && !cluster::device_fails(state_, device.name, state_.node_name(id), node);
+        };
+        return device.covers(node) && has_failed(device) && !cluster::is_distrusted(state_, device.name) &&
+               !cluster::needs_another_test(state_, device.name, target) && std::ranges::any_of(askers, may_reach_it);
+    };
+    if (!state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, node)) &&
+        std::ranges::any_of(devices, has_failed_for_another))
+        return "its fencing device has just failed for another node";
+    auto later = now_;
+    for (const auto& device : devices) later.at.us += device.timeout.count();
+    examiner then(state_, later);
+    then.without_ = without_;
+    return then.can_switch_off(node, askers) ? "a node that has just joined may not have tried its fencing device yet"
+                                             : "";
 }
 
 // As far as we know, one of `askers` can use the device. A node that can't use it has reported that.
@@ -180,6 +196,7 @@ bool examiner::can_switch_off(const std::string& name, const std::set<node_id>& 
 std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     std::size_t here = 0;
     bool fenceable = false;
+    std::string doubt;
     // Only a voter breaks a tie. A detached node fences no other node, and is not fenced (SG 7.4).
     auto askers = left;
     std::erase_if(askers, [this](node_id id) { return !now_.voters.contains(id) || state_.is_detached(id); });
@@ -190,7 +207,10 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
         auto name = state_.node_name(voter);
         const bool is_spared =
             state_.is_detached(voter) || cluster::is_spared_in_tie(state_, now_.voters.size() / 2, voter);
-        fenceable = fenceable || (!left.contains(voter) && !is_spared && can_switch_off(name, askers));
+        if (fenceable || left.contains(voter) || is_spared) continue;
+        fenceable = can_switch_off(name, askers);
+        if (const auto reason = fenceable ? "" : doubt_about_fence(name, askers); !reason.empty())
+            doubt = std::string(", and the fence of ").append(name).append(" is in doubt: ") += reason;
     }
     const auto& former = now_.former_voters;
     const auto of_former =
@@ -207,7 +227,8 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     if (2 * here == all && here > 0 && broken) return {};
     auto why = std::to_string(here) + " of " + std::to_string(all) + " voters would be left";
     if (2 * here != all || now_.tie == cluster_config::tie::none) return why;
-    if (now_.tie == cluster_config::tie::proof) return why + ", and no fence would break the tie";
+    if (now_.tie == cluster_config::tie::proof)
+        return why + (doubt.empty() ? ", and no fence would break the tie" : doubt);
     for (const auto& item : state_.config.cluster.arbitrators)
         if (auto host = absent_host(state_, item, left))
             why += ", and arbitrator " + item.name + " runs on " + state_.node_name(host);

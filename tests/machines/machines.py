@@ -101,6 +101,11 @@ class Machines:
     def cut_power(self, name):
         self._chassis(name, "set", "power", "0")
 
+    def pull_cords(self, name):
+        """The BMC loses its power too."""
+        self._ip(f"address del 10.77.0.1{name.removeprefix('node')}/24 dev lan0")
+        self.cut_power(name)
+
     def boot(self, *names):
         for name in names:
             self._chassis(name, "set", "power", "1")

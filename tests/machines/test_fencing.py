@@ -4,6 +4,7 @@ import os
 import time
 
 from case import INSTALL, MachinesCase
+from page import Page
 
 SWAP = "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes"
 
@@ -138,6 +139,24 @@ class Fencing(MachinesCase):
         self.on("node1", f"EDITOR=\"sed -i '{edit}'\" hactl edit --yes")
         self.assertIn("by bmc, after a failure of pdu", self.on("node2", "hactl node fence node1 --yes"))
         self.until("node2", "hactl status --json", "pdu did not switch node1 off")
+
+    def test_a_dead_bmc_stays_failed_and_the_others_are_not_blamed(self):
+        self.form_as_the_readme_says(count=3)
+        Page("docs/manual.md", "Adding a machine").run(self.machines)
+        self.until("node2", "hactl status", "any one of 3 nodes")
+        self.machines.pull_cords("node1")
+        self.until("node2", "hactl status", "fencing node1 failed")
+        seen = set()
+
+        def is_asked_about():
+            status = json.loads(self.on("node2", "hactl status --json", check=False))
+            states = tuple(node["stonith"][0]["state"] for node in status["nodes"])
+            seen.add((status["fencing"]["state"], *states))
+            tries = self.on("node2", "hactl history --limit 100").count("fence node1: failed")
+            return tries >= 2 and states[1:] == ("ok", "ok")
+        self.machines.wait(lambda: f"two fences have failed, and two BMCs work: {seen}", is_asked_about, 120)
+        self.assertEqual({item[:2] for item in seen}, {("failed", "failed")})
+        self.assertFalse([item for item in seen if "failed" in item[2:]])
 
     def test_a_halted_pair_leaves_a_machine_off(self):
         self.form_as_the_readme_says()

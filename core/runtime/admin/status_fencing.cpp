@@ -41,12 +41,13 @@ public:
             bool known = seen != core_.devices().all().end() && seen->second.works;
             answers = answers && known && *seen->second.works;
             const auto& nodes = state_.config.cluster.nodes;
-            bool fails = (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
-                         std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
-                             return device.covers(item.name) &&
-                                    (fails_about(device, item.name) ||
-                                     cluster::has_failed_its_test(state_, device.name, state_.find_node(item.name)));
-                         });
+            bool fails =
+                (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
+                std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
+                    return device.covers(item.name) &&
+                           (fails_about(device, item.name) || is_tried_again(device, state_.find_node(item.name)) ||
+                            cluster::has_failed_its_test(state_, device.name, state_.find_node(item.name)));
+                });
             if (fails) failing.insert(device.name);
         }
         bool others_remain = !failed && !failing.empty() && can_do_without(failing);
@@ -85,17 +86,23 @@ public:
         auto seen = core_.devices().all().find(device.name);
         bool newer = seen != core_.devices().all().end() && seen->second.works &&
                      (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
-        if (unfenced_in_tie().contains(id) || cluster::needs_another_test(state_, device.name, id)) {
+        const bool last_fence_failed = out["state"] == "failed";
+        bool in_doubt = false;  // it has failed, but only for other nodes
+        if (unfenced_in_tie().contains(id) || is_tried_again(device, id) ||
+            cluster::needs_another_test(state_, device.name, id)) {
             out["state"] = "failed";
         } else if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
-            if (auto from = fails_only_from(device, name); !from.empty() && (newer || out["state"] != "failed"))
-                out["only_from"] = from;
+            const auto from = fails_only_from(device, name);
+            if (!from.empty() && (newer || !last_fence_failed)) out["only_from"] = from;
             out["state"] = "failed";
+            in_doubt = from.empty() && !last_fence_failed && !is_known_to_fail(device, id);
         } else if (newer) {
             bool fails = seen->second.fails_for_all() || seen->second.failing.contains(name);
             out["state"] = fails ? "failed" : "ok";
             out["checked_at"] = seen->second.when.us;
+            in_doubt = fails && id == core_.self() && !last_fence_failed;  // no node asks about itself
         }
+        if (in_doubt) out.update({{"state", "unknown"}, {"in_doubt", true}});
         list.push_back(std::move(out));
     }
 
@@ -111,6 +118,27 @@ private:
         for (const auto& attempt : core_.tie_attempts())
             if (attempt.fence_failed) nodes.insert(attempt.wanted.silent.begin(), attempt.wanted.silent.end());
         return nodes;
+    }
+
+    // The device has failed to fence this lost node, and the next fence is under way. The state keeps only the newest
+    // fence, so the alarm has to tell. Once a probe has failed too, it says more exactly from where the device fails.
+    [[nodiscard]] bool is_tried_again(const stonith_device& device, node_id target) const {
+        const auto node = state_.nodes.find(target);
+        if (node == state_.nodes.end() || node->second.status != node_status::lost || !state_.being_fenced(target))
+            return false;
+        const auto& name = node->second.name;
+        const auto alarm = state_.alarms.find(cluster::subject_of(cluster::alarm_kind::fence_failed, name));
+        return alarm != state_.alarms.end() && alarm->second.since.us >= node->second.status_by.when.us &&
+               alarm->second.text.contains(' ' + device.name + ": ") && !fails_about(device, name);
+    }
+
+    // Each node may have a BMC of its own. So a failure for another node does not count, nor does what the target says.
+    [[nodiscard]] bool is_known_to_fail(const stonith_device& device, node_id target) const {
+        return cluster::is_distrusted(state_, device.name) || cluster::is_unproven(state_, target) ||
+               std::ranges::any_of(state_.nodes, [&](const auto& item) {
+                   return item.first != target && item.second.status == node_status::up &&
+                          cluster::device_fails(state_, device.name, item.second.name, state_.node_name(target));
+               });
     }
 
     // The devices whose last fence has hit its node. Empty if that holds for all of them.

@@ -137,6 +137,8 @@ TEST_CASE("a device that fails from one node only is shown with that node") {
     status["nodes"][0]["stonith"][0] = {{"name", "bmc"}, {"state", "failed"}, {"only_from", {"node2"}}};
     CHECK_THAT(render_status(status, plain),
                Catch::Contains("fencing FAILS from node2") && Catch::Contains("bmc fails from node2"));
+    status["nodes"][1]["stonith"][0] = {{"name", "bmc"}, {"state", "unknown"}, {"in_doubt", true}};
+    CHECK_THAT(render_status(status, plain), Catch::Contains("bmc in doubt"));
 }
 
 TEST_CASE("the test of one node's fencing does not count for the others") {
@@ -344,7 +346,7 @@ TEST_CASE("history is one line per entry, with its actor") {
           "... earlier entries: --limit\n"
           "2025-11-24 15:00:00.120  node1 is lost\n"
           "2025-11-24 15:00:01.000  web starts on node2 (alice@node3)\n");
-    CHECK(render_history({{"entries", json::array()}}, plain).starts_with("The history has no such entry."));
+    CHECK(render_history({{"entries", json::array()}}, plain).starts_with("No entry of the history matches."));
 }
 
 TEST_CASE("plugins: what there is, and what does not load") {

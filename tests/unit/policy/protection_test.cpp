@@ -44,6 +44,27 @@ TEST_CASE("a device that could not switch off one node is no protection against 
     CHECK(s.told().find("n1 ok\nn2 ok\n") == 0);
 }
 
+TEST_CASE("a fence that nobody has seen fail is said to be in doubt, not to be impossible") {
+    situation s(text(strip));
+    SECTION("the only node that could fence has just joined") {
+        s.lab.say(cluster::cluster_event{n3, "strip", cluster::device_event, "alarm", {{"target", "n3"}}});
+        s.now.at = s.lab.state.nodes.at(n2).status_by.when;
+        CHECK_THAT(s.told(),
+                   Catch::StartsWith("n1: a node that has just joined may not have tried its fencing device"));
+        s.lab.say(cluster::cluster_event{n2, "strip", cluster::device_event, "alarm", {{"target", "n2"}}});
+        CHECK_THAT(s.told(), Catch::StartsWith("n1: nothing could prove that n1 is dead"));
+    }
+    SECTION("the device has failed for a lost node whose package waits") {
+        s.lab.lose(n1);
+        s.gone(n1);
+        s.now.self = n2;
+        s.now.tie = cluster_config::tie::proof;
+        s.now.voters = {n2, n3};
+        s.fence_came_to(n1, cluster::fence_outcome::failed);
+        CHECK_THAT(s.told(), Catch::Contains("the fence of n3 is in doubt: its fencing device has just failed for"));
+    }
+}
+
 TEST_CASE("a device that fails for one node protects the others") {
     situation s(text(strip));
     for (const char* from : {"n1 for n3", "n2 for n3"})
