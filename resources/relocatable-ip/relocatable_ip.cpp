@@ -136,8 +136,11 @@ public:
     sdk::answer status() {
         auto there = find_address();
         if (there && started_ && !there->can_be_marked) there->foreign = false;
-        if (there && there->foreign && started_) {
-            if (auto text = take_over(*there); !text.empty()) return {sdk::outcome::unknown, describe(text)};
+        if (there && started_ && (there->foreign || displaces_own_address())) {
+            if (!there->foreign)
+                host_.log(sdk::severity::warning,
+                          describe("has become the source of this machine's connections, so it is added again"));
+            if (auto text = add_again(*there); !text.empty()) return {sdk::outcome::unknown, describe(text)};
             there = find_address();
         }
         if (!there || there->foreign) return {sdk::outcome::not_running, {}};
@@ -163,9 +166,25 @@ public:
         return {sdk::outcome::unknown, describe("was on an interface that just went away")};
     }
 
-    // Somebody has put the address back by hand, in maintenance for example. It must get our mark; otherwise the halt
-    // of the package would leave it here, where it conflicts with the next node.
-    std::string take_over(const ip::assigned_address& there) {
+    // The first IPv4 address of a subnet is the source of the machine's connections, and these break if it moves away.
+    // Ours gets there when the machine's own goes for a moment: systemd-networkd does that at each loss of the carrier.
+    bool displaces_own_address() {
+        if (address_.family != AF_INET || (gateway_ && params_.boolean("route_source"))) return false;
+        const auto ours = find_address();
+        if (!ours || ours->foreign) return false;  // without marks we can't tell
+        bool is_behind_ours = false;
+        for (const auto& item : kernel_.addresses(AF_INET)) {
+            if (item.link_index != ours->link_index || item.prefix != ours->prefix || !subnet_.contains(item.local))
+                continue;
+            if (item.foreign) return is_behind_ours;
+            is_behind_ours = is_behind_ours || item.local == address_;
+        }
+        return false;
+    }
+
+    // The address goes to the end of the list, and gets our mark. It lacks that if somebody has put it back by hand.
+    // The halt of the package would then leave it here, where it conflicts with the next node.
+    std::string add_again(const ip::assigned_address& there) {
         auto name = name_of(there.link_index);
         auto text = kernel_.remove(there);
         if (text.empty()) text = kernel_.add({there.link_index, address_, subnet_.prefix}, name, live_patience);

@@ -81,6 +81,25 @@ TEST_CASE("relocatable-ip: a long name of an interface does not make its address
     CHECK_THAT(net.one.shell("ip addr"), Contains("10.98.0.1/") && !Contains("10.98.0.50/"));
 }
 
+TEST_CASE("relocatable-ip: the machine's own address is the source again after it was away") {
+    const segment net;
+    test::host_process first(address("10.98.0.50", "10.98.0.0/24"), &net.one);
+    test::host_process second(address("10.98.0.51", "10.98.0.0/24"), &net.one);
+    REQUIRE(first.call(verb::start).outcome == outcome::ok);
+    REQUIRE(second.call(verb::start).outcome == outcome::ok);
+    net.one.shell("sysctl -qw net.ipv4.conf.e0.promote_secondaries=1; ip route add default via 10.98.0.3");
+    net.one.shell("ip addr del 10.98.0.1/24 dev e0; ip addr add 10.98.0.1/24 dev e0");
+    REQUIRE_THAT(net.one.shell("ip route get 10.98.0.3"), Contains("src 10.98.0.50 "));
+    for (auto* each : {&second, &first}) CHECK(each->call(verb::status).outcome == outcome::ok);
+    CHECK_THAT(net.one.shell("ip route get 10.98.0.3"), Contains("src 10.98.0.1 "));
+    CHECK_THAT(net.one.shell("ip route"), Contains("default via 10.98.0.3"));
+    const auto mended = net.one.shell("ip -4 addr");
+    for (auto* each : {&second, &first}) CHECK(each->call(verb::status).outcome == outcome::ok);
+    CHECK(net.one.shell("ip -4 addr") == mended);
+    net.ping("10.98.0.50");
+    net.ping("10.98.0.51");
+}
+
 TEST_CASE("relocatable-ip: the status names another machine that has taken the address") {
     const segment net;
     test::host_process one(address("10.98.0.50", "10.98.0.0/24"), &net.one);
