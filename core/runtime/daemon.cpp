@@ -22,6 +22,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/private_mounts.hpp"
 #include "base/text.hpp"
 #include "cluster/staying.hpp"
 #include "guard/reset.hpp"
@@ -143,7 +144,7 @@ public:
     }
     [[nodiscard]] std::vector<shared_port> ports_shared() const override { return machine_->ports_shared(); }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
-        return troubles_of_machine(own_parts(), is_virtual_);
+        return troubles_of_machine(own_parts(), {is_virtual_, has_private_mounts_});
     }
     [[nodiscard]] std::string restart_trouble() const override { return trouble_of_restart(own_parts()); }
     [[nodiscard]] std::string key_warning() const override {
@@ -740,6 +741,7 @@ private:
     asio::signal_set signals_;
     bool flushing_ = false;
     bool is_virtual_ = is_virtual_machine();
+    const bool has_private_mounts_ = has_private_mounts();
     node::set_lease lease_;  // as the guard was told last
     silent_part silent_guard_;
     silent_part silent_store_;

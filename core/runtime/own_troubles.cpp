@@ -1,10 +1,12 @@
 #include "runtime/own_troubles.hpp"
 
+#include "base/private_mounts.hpp"
 #include "machine/host_name.hpp"
 #include "model/node_changes.hpp"
 #include "node/node.hpp"
 #include "runtime/file_follower.hpp"
 #include "runtime/machine_watch.hpp"
+#include "runtime/rights.hpp"
 #include "runtime/store.hpp"
 #include "runtime/unit_keeper.hpp"
 
@@ -44,7 +46,7 @@ std::string trouble_of_lost_store(const daemon_parts& own) {
 
 }  // namespace
 
-std::vector<std::string> troubles_of_machine(const daemon_parts& own, bool is_virtual) {
+std::vector<std::string> troubles_of_machine(const daemon_parts& own, const lasting_facts& facts) {
     auto all = own.machine.boot_troubles();
     all.append_range(troubles_of_ports(own.machine.ports_shared()));
     if (!own.machine.fencing_trouble().empty()) all.push_back(own.machine.fencing_trouble());
@@ -52,7 +54,12 @@ std::vector<std::string> troubles_of_machine(const daemon_parts& own, bool is_vi
         all.emplace_back(
             "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "
             "masked, unmask it first");
-    if (is_virtual && has_only_a_watchdog(own.core.state().config.cluster, own.places.node))
+    if (facts.has_private_mounts) all.emplace_back(private_mounts_text);
+    if (!sees_all_processes())
+        all.emplace_back(
+            "the option hidepid of /proc hides processes from the daemon, so it may miss a stray server: systemctl "
+            "reload mainstay. If this stays, mount /proc with hidepid=invisible");
+    if (facts.is_virtual && has_only_a_watchdog(own.core.state().config.cluster, own.places.node))
         all.emplace_back(
             "this node is a virtual machine, and only its watchdog proves its death. If the machine is paused, the "
             "watchdog stops too, and packages may run twice: add a fencing device");

@@ -27,7 +27,13 @@ struct daemon_parts {
     const unit_keeper& units;
 };
 
-[[nodiscard]] std::vector<std::string> troubles_of_machine(const daemon_parts& own, bool is_virtual);
+// These don't change while a daemon runs.
+struct lasting_facts {
+    bool is_virtual = false;
+    bool has_private_mounts = false;
+};
+
+[[nodiscard]] std::vector<std::string> troubles_of_machine(const daemon_parts& own, const lasting_facts& facts);
 // Why no new daemon could go on here; or empty.
 [[nodiscard]] std::string trouble_of_restart(const daemon_parts& own);
 

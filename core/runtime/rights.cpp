@@ -1,5 +1,6 @@
 #include "runtime/rights.hpp"
 
+#include <grp.h>
 #include <linux/capability.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -7,8 +8,11 @@
 
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <cstdint>
 #include <cstring>
+#include <fstream>
+#include <string_view>
 
 namespace mainstay::runtime {
 
@@ -23,9 +27,23 @@ constexpr std::uint64_t kept_rights = bit(CAP_SYS_NICE) |          // comes befo
                                       bit(CAP_SYS_RESOURCE) |    // writes its log when the disk is full for all others
                                       bit(CAP_DAC_READ_SEARCH);  // looks at the scripts of packages, wherever they lie
 
+// With hidepid, /proc shows all processes only to those that may trace them, and to the group that it names.
+void join_group_of_proc() {
+    constexpr std::string_view option = ",gid=";
+    gid_t group = 0;
+    std::ifstream mounts("/proc/self/mounts");
+    for (std::string line; std::getline(mounts, line);)
+        if (const auto at = line.find(option); at != std::string::npos && line.contains(" /proc proc "))
+            std::from_chars(line.data() + at + option.size(), line.data() + line.size(), group);
+    if (group != 0) (void)::setgroups(1, &group);  // if it fails, the status says what is hidden
+}
+
 }  // namespace
 
+bool sees_all_processes() { return std::ifstream("/proc/1/comm").peek() != std::ifstream::traits_type::eof(); }
+
 result<void> keep_needed_rights() {
+    join_group_of_proc();
     for (unsigned right = 0; right <= CAP_LAST_CAP; ++right)
         if ((kept_rights & bit(right)) == 0) (void)::prctl(PR_CAPBSET_DROP, right, 0, 0, 0);
     __user_cap_header_struct head{_LINUX_CAPABILITY_VERSION_3, 0};

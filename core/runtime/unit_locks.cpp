@@ -173,7 +173,8 @@ result<void> set_permit(const lock_places& places, const std::string& unit, bool
 bool is_booted_by_systemd() {
     std::string first;
     std::ifstream("/proc/1/comm") >> first;
-    return first == "systemd" && ::access("/run/systemd/system", F_OK) == 0;
+    // The option hidepid may hide that process.
+    return (first == "systemd" || first.empty()) && ::access("/run/systemd/system", F_OK) == 0;
 }
 
 void reload_systemd() { (void)::kill(1, SIGHUP); }

@@ -18,6 +18,7 @@
 
 #include "base/disk_words.hpp"
 #include "base/halt_words.hpp"
+#include "base/private_mounts.hpp"
 #include "common/late_disk.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
@@ -115,6 +116,7 @@ public:
 
     sdk::answer start() {
         bool checked = std::exchange(checked_, false);
+        if (mainstay::has_private_mounts()) return {sdk::outcome::failed, mainstay::private_mounts_text};
         if (auto now = mounted()) {
             if (is_ours(*now) == fs::same_source::yes) {
                 take(now->directory);

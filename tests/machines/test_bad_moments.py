@@ -64,6 +64,27 @@ class BadMoments(MachinesCase):
         self.assertIn("Nothing was removed", self.refused("node1", "dpkg --remove mainstay"))
         self.runs_on("node1")
 
+    def test_a_hardened_machine(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.on(node, "cp /bin/sleep /opt/server")
+        self.machines.write("node1", "/root/app.conf", SLEEPER.replace("/bin/sleep", "/opt/server"))
+        self.on("node1", "hactl package add app.conf")
+        self.on("node2", "mount -o remount,hidepid=2,gid=4 /proc")
+        self.until("node2", "hactl status --check", "hidepid")
+        self.on("node2", "systemctl reload mainstay")
+        self.until("node2", "hactl status --check", "MAINSTAY OK")
+        self.on("node2", "systemd-run --unit stray /opt/server 5000")
+        self.until("node2", "hactl status", "ALARM")
+        self.on("node2", "systemctl stop stray; mkdir /srv/from /srv/to")
+        self.machines.write("node2", "/etc/systemd/system/mainstay.service.d/hard.conf", "[Service]\nPrivateTmp=yes\n")
+        self.on("node2", "systemctl daemon-reload; systemctl restart mainstay")
+        self.until("node2", "hactl status --check", "has its own mounts")
+        self.machines.write("node2", "/root/data.conf", "package_name data\nnode_name node2\nfs_name /srv/from\n"
+                            "fs_directory /srv/to\nfs_type none\nfs_mount_opt -o bind\n")
+        self.on("node2", "hactl package add data.conf", check=False)
+        self.until("node1", "hactl history", "has its own mounts")
+
     def test_a_masked_service_stops_in_good_order(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/root/app.conf", SLEEPER, 0o600)
