@@ -22,11 +22,11 @@
 #include <optional>
 #include <utility>
 
-#include "base/private_mounts.hpp"
 #include "base/text.hpp"
 #include "cluster/staying.hpp"
 #include "guard/reset.hpp"
 #include "guard/reset_note.hpp"
+#include "machine/private_mounts.hpp"
 #include "model/node_changes.hpp"
 #include "model/timing.hpp"
 #include "node/survey.hpp"
@@ -741,7 +741,7 @@ private:
     asio::signal_set signals_;
     bool flushing_ = false;
     bool is_virtual_ = is_virtual_machine();
-    const bool has_private_mounts_ = has_private_mounts();
+    const bool has_private_mounts_ = machine::has_private_mounts();
     node::set_lease lease_;  // as the guard was told last
     silent_part silent_guard_;
     silent_part silent_store_;

@@ -1,7 +1,7 @@
 #include "runtime/own_troubles.hpp"
 
-#include "base/private_mounts.hpp"
 #include "machine/host_name.hpp"
+#include "machine/private_mounts.hpp"
 #include "model/node_changes.hpp"
 #include "node/node.hpp"
 #include "runtime/file_follower.hpp"
@@ -54,7 +54,7 @@ std::vector<std::string> troubles_of_machine(const daemon_parts& own, const last
         all.emplace_back(
             "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "
             "masked, unmask it first");
-    if (facts.has_private_mounts) all.emplace_back(private_mounts_text);
+    if (facts.has_private_mounts) all.emplace_back(machine::private_mounts_text);
     if (!sees_all_processes())
         all.emplace_back(
             "the option hidepid of /proc hides processes from the daemon, so it may miss a stray server: systemctl "

@@ -18,13 +18,13 @@
 
 #include "base/disk_words.hpp"
 #include "base/halt_words.hpp"
-#include "base/private_mounts.hpp"
 #include "common/late_disk.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 #include "device_use.hpp"
 #include "guard/writers.hpp"
 #include "holders.hpp"
+#include "machine/private_mounts.hpp"
 #include "mount_point.hpp"
 #include "mounts.hpp"
 #include "started.hpp"
@@ -116,7 +116,8 @@ public:
 
     sdk::answer start() {
         bool checked = std::exchange(checked_, false);
-        if (mainstay::has_private_mounts()) return {sdk::outcome::failed, mainstay::private_mounts_text};
+        if (mainstay::machine::has_private_mounts())
+            return {sdk::outcome::failed, mainstay::machine::private_mounts_text};
         if (auto now = mounted()) {
             if (is_ours(*now) == fs::same_source::yes) {
                 take(now->directory);

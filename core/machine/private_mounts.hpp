@@ -5,7 +5,7 @@
 #include <fstream>
 #include <string>
 
-namespace mainstay {
+namespace mainstay::machine {
 
 inline constexpr const char* private_mounts_text =
     "mainstay.service has its own mounts, so no unit would see a file system of a package. Remove PrivateTmp=, "
@@ -22,4 +22,4 @@ inline constexpr const char* private_mounts_text =
            std::ifstream("/proc/1/mountinfo") >> of_systemd && own != of_systemd;
 }
 
-}  // namespace mainstay
+}  // namespace mainstay::machine
