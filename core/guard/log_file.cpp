@@ -50,7 +50,7 @@ public:
 private:
     bool open() {
         auto found = place_of(path_);
-        if (found && found->is_users && !rules_.safe_path.empty()) found = place_of(rules_.safe_path);
+        if ((!found || found->is_users) && !rules_.safe_path.empty()) found = place_of(rules_.safe_path);
         if (!found) return trouble_ = found.error().message, false;
         place_ = std::move(*found);
         auto file = open_to_append(place_);

@@ -24,7 +24,7 @@ struct log_patience {
 // get no file of root's that they can rename, and none that begins with their own words, as a pid file would.
 struct log_rules {
     std::string first_line;  // of each new file
-    std::string safe_path;   // gets the text while a user may change the log's directory; empty = there is none
+    std::string safe_path;   // gets the text if the log's directory is missing, or is a user's; empty = there is none
 };
 
 class log_file {

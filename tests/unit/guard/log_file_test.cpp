@@ -155,6 +155,9 @@ TEST_CASE("a service gets no file of root's that it can rename, or that begins w
     log.write("333\n");
     CHECK(becomes("safe.log", "# log\n333\n"));
     CHECK(becomes("open/a.log", "# log\n222\n"));
+    log_file without_directory(d.file("missing/a.log"), 10, nullptr, {"", d.file("instead.log")});
+    without_directory.write("444\n");
+    CHECK(becomes("instead.log", "444\n"));
 }
 
 TEST_CASE("the tail is the last bytes, from a whole line on") {
