@@ -193,10 +193,28 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
     return found;
 }
 
+namespace {
+
+// The machine's own address in that subnet has gone to another interface. A look makes relocatable-ip follow it.
+bool is_left_behind(const host_address& item, const std::vector<host_address>& all) {
+    if (!is_of_package(item)) return false;
+    auto interface_of = [](const host_address& one) { return one.label.substr(0, one.label.find(':')); };
+    bool is_elsewhere = false;
+    for (const auto& own : all) {
+        if (is_of_package(own) || !contains(ip_subnet{item.address, item.prefix}, own.address)) continue;
+        if (interface_of(own) == interface_of(item)) return false;
+        is_elsewhere = true;
+    }
+    return is_elsewhere;
+}
+
+}  // namespace
+
 std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running,
                                         const std::vector<host_address>& addresses) {
     std::set<ip_address> here;
-    for (const auto& item : addresses) here.insert(item.address);
+    for (const auto& item : addresses)
+        if (!is_left_behind(item, addresses)) here.insert(item.address);
     std::vector<std::string> lost;
     for (const auto& package : config.packages)
         for (const auto& item : relocatable_addresses(config.cluster, package)) {

@@ -136,11 +136,8 @@ public:
     sdk::answer status() {
         auto there = find_address();
         if (there && started_ && !there->can_be_marked) there->foreign = false;
-        if (there && started_ && (there->foreign || displaces_own_address())) {
-            if (!there->foreign)
-                host_.log(sdk::severity::warning,
-                          describe("has become the source of this machine's connections, so it is added again"));
-            if (auto text = add_again(*there); !text.empty()) return {sdk::outcome::unknown, describe(text)};
+        if (const auto place = there && started_ ? where_to_add_again(*there) : std::nullopt) {
+            if (auto text = add_again(*there, *place); !text.empty()) return {sdk::outcome::unknown, describe(text)};
             there = find_address();
         }
         if (!there || there->foreign) return {sdk::outcome::not_running, {}};
@@ -166,6 +163,37 @@ public:
         return {sdk::outcome::unknown, describe("was on an interface that just went away")};
     }
 
+    // Returns the index of an interface, or nothing if the address is well where it is.
+    std::optional<int> where_to_add_again(const ip::assigned_address& there) {
+        if (there.foreign) return there.link_index;
+        if (const auto link = new_home_of_subnet(there)) {
+            host_.log(sdk::severity::warning, describe("follows this machine's own address to " + link->name));
+            return link->index;
+        }
+        if (!displaces_own_address()) return std::nullopt;
+        host_.log(sdk::severity::warning,
+                  describe("has become the source of this machine's connections, so it is added again"));
+        return there.link_index;
+    }
+
+    // Somebody has put the card into a bridge or a bond, and has moved the machine's address there. Ours would stay
+    // behind, and its route would cut the whole machine off from the subnet.
+    std::optional<ip::link> new_home_of_subnet(const ip::assigned_address& there) {
+        if (!interface_.empty() || address_.family != AF_INET) return std::nullopt;
+        auto own = kernel_.addresses(AF_INET);
+        std::erase_if(own, [this](const auto& item) {
+            return !item.foreign || item.local == address_ || !subnet_.contains(item.local) || item.prefix == 32;
+        });
+        std::optional<ip::link> home;
+        for (auto& link : kernel_.links()) {
+            const bool has_own = std::ranges::contains(own, link.index, &ip::assigned_address::link_index);
+            // Without a carrier, a network manager may have removed the machine's address for a while only.
+            if (link.index == there.link_index && (has_own || !link.carrier)) return std::nullopt;
+            if (has_own && link.carrier && !link.loopback && !home) home = std::move(link);
+        }
+        return home;
+    }
+
     // The first IPv4 address of a subnet is the source of the machine's connections, and these break if it moves away.
     // Ours gets there when the machine's own goes for a moment: systemd-networkd does that at each loss of the carrier.
     bool displaces_own_address() {
@@ -184,11 +212,13 @@ public:
 
     // The address goes to the end of the list, and gets our mark. It lacks that if somebody has put it back by hand.
     // The halt of the package would then leave it here, where it conflicts with the next node.
-    std::string add_again(const ip::assigned_address& there) {
-        auto name = name_of(there.link_index);
+    std::string add_again(const ip::assigned_address& there, int link_index) {
+        for (const auto& link : kernel_.links())
+            if (gateway_ && link.index == there.link_index && link.index != link_index) (void)remove_route(link);
         auto text = kernel_.remove(there);
-        if (text.empty()) text = kernel_.add({there.link_index, address_, subnet_.prefix}, name, live_patience);
-        if (text.empty() && gateway_) text = add_route(there.link_index);
+        if (text.empty())
+            text = kernel_.add({link_index, address_, subnet_.prefix}, name_of(link_index), live_patience);
+        if (text.empty() && gateway_) text = add_route(link_index);
         return text;
     }
 

@@ -75,6 +75,17 @@ class BadNetwork(MachinesCase):
         self.runs_on("node2")
         self.assertNotIn("10.77.1.2", self.on("node2", "ip address show eth1"))
 
+    def test_an_address_follows_its_node_into_a_bridge(self):
+        self.form_as_the_readme_says(networks=2)
+        self.on("node1", "hactl package move web node2; hactl package move web node1")
+        server = self.on("node1", "cat /run/nginx.pid")
+        self.on("node1", "ip link add br0 up type bridge; ip address del 10.77.0.1/24 dev eth0; "
+                         "ip link set eth0 master br0; ip address add 10.77.0.1/24 dev br0")
+        self.until("node1", "ip address show br0", "10.77.0.100")
+        self.assertIn("follows this machine's own address to br0", self.on("node1", "cat /var/log/mainstay/*.log"))
+        self.on("node2", "ip neighbour flush all; ping -c1 -w10 10.77.0.100; ping -c1 -w10 10.77.0.1")
+        self.assertEqual(self.on("node1", "cat /run/nginx.pid"), server)
+
     def test_the_node_in_the_middle_is_not_taken_away(self):
         self.form_of_three()
         self.on("node3", "ip route add blackhole 10.77.0.1")
