@@ -95,6 +95,8 @@ void node::finish_turn(turn& now, bool with_packages) {
         notices_.send(now);
         if (notices_.misses_leader(now)) tell_no_leader(now, waiting_for(now.at));
         now.log.set_settled(now.settled());
+        // A new voter set may just have given the lease an end that has passed. No package may act before that is seen.
+        if (packages_.any(journal_.record()) && !lease_.holds(now)) check_lease(now);
         if (with_packages && packages_.reconcile(now)) {
             links_.tell_dead(now);
             report_clocks(now);
