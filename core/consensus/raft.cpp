@@ -232,12 +232,6 @@ bool raft::is_voter(node_id node) const {
     return std::any_of(active_.begin(), active_.end(), [&](const auto& item) { return item.set.contains(node); });
 }
 
-bool raft::of_two_at_most(node_id node) const {
-    return !active_.empty() && std::all_of(active_.begin(), active_.end(), [node](const auto& item) {
-        return item.set.voters.size() <= 2 && item.set.contains(node);
-    });
-}
-
 time_point raft::deadline() const {
     if (log_.empty()) return never;
     if (role_ == role::leader) {

@@ -172,9 +172,6 @@ public:
     // The base set and every later set, oldest first. Empty only if there is no log.
     [[nodiscard]] const std::vector<active_set>& active() const { return active_; }
     [[nodiscard]] bool is_voter(node_id node) const;  // in any active set, with any store
-    // True if every active set has at most two members, and `node` is one of them. A tie-break can then matter: see
-    // "Two voters" in quorum.md.
-    [[nodiscard]] bool of_two_at_most(node_id node) const;
     // Without new input, there is nothing to do before this moment.
     [[nodiscard]] time_point deadline() const;
 

@@ -114,6 +114,7 @@ void node::on_message(turn& now, const opened& item) {
                        bool same_history = replica_.foreign_lineage() == 0 && around.lineage == now.state.lineage();
                        if (same_history && shows_fork(now.state, now.raft, around.from, said))
                            replica_.note_lineage(now, lineage_of_a_fork);
+                       if (packages_.any(journal_.record()) && comes_before_first_lease(now, around.from, said)) return;
                        if (!asks_in_vain(now, around.from, said)) now.log.receive(around.from, said, now.at);
                    },
                    [&](const submit& asked) {

@@ -4,7 +4,8 @@ add_executable(test_scenarios
   forecast.cpp
   interpreter.cpp
   scenarios_test.cpp
-  switch_test.cpp)
+  switch_test.cpp
+  third_voter_test.cpp)
 target_link_libraries(test_scenarios PRIVATE mainstay_sim mainstay_test_options)
 target_compile_definitions(test_scenarios PRIVATE MAINSTAY_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/transcripts")
 add_test(NAME scenarios COMMAND test_scenarios)

@@ -21,6 +21,12 @@ std::string failed_halt_here(const view& now) {
     return {};
 }
 
+bool gives_endless_lease(const view& now, const consensus::voter_set& set) {
+    const auto* own = set.find(now.self.id);
+    return set.voters.size() <= 2 && set.kind == consensus::tie_break::proof && own != nullptr &&
+           own->store == now.self.store;
+}
+
 }  // namespace
 
 void node_lease::guard_says(const view& now, const guard_hello& hello) {
@@ -132,10 +138,22 @@ bool lease_is_endless(const view& now) {
     if (runs_packages_elsewhere(now) && is_outlived(now)) return false;
     const auto& active = now.raft.active();
     if (mutated(mutation::endless_lease_of_three)) return true;
-    return now.raft.of_two_at_most(now.self.id) && std::all_of(active.begin(), active.end(), [&](const auto& item) {
-               const auto* own = item.set.find(now.self.id);
-               return item.set.kind == consensus::tie_break::proof && own->store == now.self.store;
-           });
+    return !active.empty() &&
+           std::ranges::all_of(active, [&](const auto& item) { return gives_endless_lease(now, item.set); });
+}
+
+// The leader sends the entries again, and its beats renew the lease meanwhile. A new leader may need these very entries
+// before it can acknowledge anybody. So the wait ends after T.
+bool comes_before_first_lease(const view& now, node_id from, const consensus::message& said) {
+    const auto* request = std::get_if<consensus::append_request>(&said);
+    if (request == nullptr || now.lease.dates().valid(now.at) || !lease_is_endless(now)) return false;
+    const auto* sender = now.heard.find(from);
+    if (sender == nullptr || now.at >= sender->since + now.times.member_timeout) return false;
+    const auto newest = now.raft.active().back().set.version;
+    return std::ranges::any_of(request->entries, [&](const auto& item) {
+        const auto* set = std::get_if<consensus::voter_set>(&item.body);
+        return set != nullptr && set->version > newest && !gives_endless_lease(now, *set);
+    });
 }
 
 bool node_lease::holds(const view& now) const {
