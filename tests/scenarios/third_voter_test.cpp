@@ -1,5 +1,6 @@
 // Two voters have leases without end, and a third voter gives them one again. It comes at about the time at which a
-// daemon of the two starts anew. No healthy machine may reset itself for that. The times are drawn from many seeds.
+// daemon of the two starts anew. That daemon is back within T, and then no machine may reset itself. The times and the
+// losses are drawn from many seeds, because only one run in 200 brings the new set before the first lease.
 #include <fmt/core.h>
 #include <catch2/catch.hpp>
 

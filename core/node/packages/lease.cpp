@@ -142,13 +142,15 @@ bool lease_is_endless(const view& now) {
            std::ranges::all_of(active, [&](const auto& item) { return gives_endless_lease(now, item.set); });
 }
 
-// The leader sends the entries again, and its beats renew the lease meanwhile. A new leader may need these very entries
-// before it can acknowledge anybody. So the wait ends after T.
+// The leader sends the entries again, and its beats bring the lease meanwhile. But a new leader needs these very
+// entries before it can acknowledge anybody, and its own lease runs out while it waits. T counts from the first contact
+// with the leader, because the links of a new daemon may need time to come up.
 bool comes_before_first_lease(const view& now, node_id from, const consensus::message& said) {
     const auto* request = std::get_if<consensus::append_request>(&said);
     if (request == nullptr || now.lease.dates().valid(now.at) || !lease_is_endless(now)) return false;
     const auto* sender = now.heard.find(from);
     if (sender == nullptr || now.at >= sender->since + now.times.member_timeout) return false;
+    if (sender->last.term == request->term && sender->last.leader && !sender->last.acknowledges) return false;
     const auto newest = now.raft.active().back().set.version;
     return std::ranges::any_of(request->entries, [&](const auto& item) {
         const auto* set = std::get_if<consensus::voter_set>(&item.body);

@@ -79,8 +79,8 @@ private:
 // D6, "Two voters": the lease has no end while this node is one of two voters at most, and the tie-break is `proof`.
 [[nodiscard]] bool lease_is_endless(const view& now);
 
-// The message has a voter set that gives the lease an end, and no leader has acknowledged this new daemon yet. If it
-// were stored now, the lease would be over at once.
+// The lease holds only because it is endless, as it is in a new daemon. The message has a voter set that would end it
+// at once, and an acknowledgement may soon come. A node with packages drops such a message.
 [[nodiscard]] bool comes_before_first_lease(const view& now, node_id from, const consensus::message& said);
 
 // The service stops, and this node halts its packages by itself although its lease holds. That is no failure.
