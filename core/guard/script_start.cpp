@@ -74,6 +74,9 @@ std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
         std::string shell;
         for (const auto& word : shell_before(program)) shell.append("'").append(word).append("' ");
         if (auto at = place_in(argv[2], program); at != std::string::npos) argv[2].insert(at, shell);
+        // `pkill -HUP -u USER` is meant for the server, and must not end the shell above it. The server inherits no
+        // trap.
+        if (!argv[2].starts_with("exec ")) argv[2].insert(0, "trap : HUP USR1 USR2; ");
     } else if (std::error_code none;
                argv.front().starts_with('/') && std::filesystem::file_size(argv.front(), none) == 0) {
         // An empty script would succeed, and a halt that did nothing would count as a proof. After exit 126 another

@@ -45,8 +45,19 @@ TEST_CASE("a process runs with its environment and directory, and its end is tol
 TEST_CASE("a signal is told as a signal") {
     real_guard g;
     g.connect();
-    g.run("kill -USR1 $$");
-    CHECK(g.expect<exited>().signal == SIGUSR1);
+    g.run("kill -ALRM $$");
+    CHECK(g.expect<exited>().signal == SIGALRM);
+}
+
+TEST_CASE("a signal for a reload reaches the server, and does not end the shell above it") {
+    real_guard g;
+    g.connect();
+    const std::string name = GENERATE("HUP", "USR1", "USR2");
+    // A shell can't trap a signal that it has inherited as ignored.
+    g.run("cd / && sh -c 'trap \"echo reloads\" " + name + "; kill -" + name + " $PPID $$; exit 7'");
+    const auto end = g.expect<exited>();
+    CHECK(end.exit_code == 7);
+    CHECK(end.tail == "reloads\n");
 }
 
 TEST_CASE("the end of a server is told although a pause has stopped its runuser") {
