@@ -36,7 +36,7 @@ void maintenance_check::command_ended(situation& now, const service_config& serv
                                       time_point at) {
     command_ = {};
     due_ = at + std::min(service.probes.interval, longest_pause);
-    tell(now, service.name, is_failed_check(exit), how_it_ended(exit));
+    tell(now, service.name, is_failed_check(exit, service.probes.check_command), how_it_ended(exit));
 }
 
 // The first success is told too, because a former daemon may have told of a failure.

@@ -1,6 +1,7 @@
 #include "node/packages/service_watch.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/broken_script.hpp"
@@ -30,9 +31,21 @@ bool ended_with(const process_exited& item, std::int32_t code) { return !item.ti
 
 bool could_not_run(const process_exited& item) { return ended_with(item, 126) || ended_with(item, 127); }
 
+// A line such as `curl URL | grep -q ok` ends with 1 if curl is missing. Only the words of the shell tell that. Another
+// missing program must not hide a dead server, as in `source FILE; pgrep d` or `pgrep d || notify`.
+bool lacks_first_program(const process_exited& item, const std::string& line) {
+    const auto said = last_line(item.tail);
+    if (!ended_with(item, 1) || !said.starts_with("/bin/sh: ") || line.contains(';')) return false;
+    const auto head = ": " + line.substr(0, line.find_first_of(" \t")) + ": ";
+    return std::ranges::any_of(
+        std::array{"not found", "command not found", "No such file or directory", "Permission denied"},
+        [&](const char* why) { return said.ends_with(head + why); });
+}
+
 // Other complaints of the shell may come from the empty answer of a dead server.
-bool could_not_check(const process_exited& item) {
-    return could_not_run(item) || (ended_with(item, 2) && has_syntax_error(item.tail));
+bool could_not_check(const process_exited& item, const std::string& line) {
+    return could_not_run(item) || lacks_first_program(item, line) ||
+           (ended_with(item, 2) && has_syntax_error(item.tail));
 }
 
 // Pauses grow with the time waited. In maintenance that time is not counted.
@@ -42,8 +55,8 @@ duration growing_pause(const service_watch::terms& now, duration wanted, duratio
 
 }  // namespace
 
-bool is_failed_check(const process_exited& item) {
-    return !could_not_check(item) && !ended_with(item, exit_busy) && !ended_with(item, 0);
+bool is_failed_check(const process_exited& item, const std::string& line) {
+    return !could_not_check(item, line) && !ended_with(item, exit_busy) && !ended_with(item, 0);
 }
 
 void service_watch::begin(const terms& now) {
@@ -207,9 +220,10 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
 service_watch::verdict service_watch::check_ended(const process_exited& item, const terms& now, time_point at) {
     due_ = at + now.probes.interval;
     auto how = how_it_ended(item);
-    auto found = could_not_check(item)                     ? finding::unknown
+    const auto& line = now.probes.check_command;
+    auto found = could_not_check(item, line)               ? finding::unknown
                  : ended_with(item, exit_busy)             ? finding::busy
-                 : is_failed_check(item)                   ? finding::failed
+                 : is_failed_check(item, line)             ? finding::failed
                  : at - asked_at_ > now.probes.timeout / 2 ? finding::slow
                                                            : finding::well;
     count(found);

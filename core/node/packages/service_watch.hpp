@@ -12,7 +12,7 @@
 namespace mainstay::node {
 
 // True for an end of a check that counts against its service.
-[[nodiscard]] bool is_failed_check(const process_exited& item);
+[[nodiscard]] bool is_failed_check(const process_exited& item, const std::string& line);
 
 class service_watch {
 public:

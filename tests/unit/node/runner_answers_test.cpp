@@ -499,6 +499,28 @@ TEST_CASE("a syntax error in a check ends no server") {
     CHECK_THAT(lab.told(), Contains("failed check 1"));
 }
 
+TEST_CASE("a check whose first program is missing ends no server, also if its line ends with 1") {
+    struct row {
+        std::string line;
+        std::string said;
+        bool fails;
+    };
+    const auto each = GENERATE(row{"/bin/curl URL || [ $? = 52 ]", "/bin/sh: 1: /bin/curl: not found\n", false},
+                               row{"/bin/curl URL || [ $? = 52 ]", "/bin/sh: 1: /bin/curl: Permission denied", false},
+                               row{"curl URL | grep -q ok", "/bin/sh: line 1: curl: command not found", false},
+                               row{"curl URL | grep -q ok", "curl: not found", true},
+                               row{"source /etc/d; pgrep d", "/bin/sh: 1: source: not found", true},
+                               row{"pgrep d || notify || false", "/bin/sh: 1: notify: not found", true},
+                               row{"kill -0 7", "/bin/sh: 1: kill: No such process", true});
+    auto config = db_package();
+    config.services.front().probes.check_command = each.line;
+    answers_lab lab(config);
+    lab.serve();
+    REQUIRE(lab.pass(10) == words{"run check:s"});
+    lab.ends("run check:s", 1, false, each.said);
+    CHECK_THAT(lab.told(), Contains(each.fails ? "failed check 1" : "can't be checked"));
+}
+
 TEST_CASE("a check that fails while an address is away does not count") {
     auto config = db_package();
     config.addresses = web_package().addresses;
