@@ -27,6 +27,8 @@ inline constexpr const char* loose_unit = "Loose/";
 
 // The status of the plugin systemd-unit begins so if the unit is down and has an error in its files.
 inline constexpr const char* unit_not_loaded = "systemd can't load ";
+// In the alarm program_missing, after a program without which the halt of a unit fails.
+inline constexpr const char* for_unit_stop = " for its ExecStop=";
 
 // The status of a unit has these words while systemd starts or stops it, or one of its parts. A doubt may follow.
 inline constexpr const char* unit_on_its_way = "; systemd is at work on it";

@@ -6,10 +6,12 @@
 #include <string_view>
 
 #include "base/disk_words.hpp"
+#include "base/unit_name.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/state.hpp"
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
+#include "model/rules/programs.hpp"
 
 namespace mainstay::cluster {
 
@@ -106,11 +108,22 @@ inline constexpr const char* needs_port = "it needs TCP port ";
     return lacks;
 }
 
-// The words of the alarm, if the node that runs the package lacks a script, a unit or a plugin for its halt. Else
+// Returns true if `lack` names the init script or the OCF agent of a resource, or the program that stops a unit.
+[[nodiscard]] inline bool is_lack_of_a_resource_stop(const package_config& config, const std::string& lack) {
+    return lack.contains(for_unit_stop) || std::ranges::any_of(config.resources, [&lack](const auto& item) {
+               source_position where;
+               const auto path = program_of_resource(item, where);
+               return !path.empty() && lack.contains(": " + path + ' ');
+           });
+}
+
+// The words of the alarm, if the node that runs the package lacks a program, a unit or a plugin for its halt. Else
 // empty. A plugin's process may still have the code, but nobody should count on that.
 [[nodiscard]] inline std::string why_halt_fails(const state& current, const std::string& instance) {
     if (auto warning = failing_halt_warning(current, instance); !warning.empty()) return warning;
     auto lack = reported_lack(current, instance, current.packages.at(instance).owner);
+    const auto* config = lack.empty() ? nullptr : current.find_package(instance);
+    if (config != nullptr && is_lack_of_a_resource_stop(*config, lack)) return lack;
     return lack.contains(" the plugin /") || lacks_script_for_halt(current, instance) ? lack : "";
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/disk_words.hpp"
+#include "base/unit_name.hpp"
 #include "guard/own_path.hpp"
 #include "guard/writers.hpp"
 #include "machine/mount_line.hpp"
@@ -229,6 +230,7 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
                                                     const std::map<std::string, std::string>& former,
                                                     const std::set<std::string>& only) {
     std::map<std::string, std::string> found;
+    std::map<std::string, std::string> lacks_for_stop;
     std::map<std::string, std::vector<named_program>> by_package;
     units::timely_systemd systemd;
     auto settings_of = [&systemd](const std::string& unit) { return systemd.settings_of(unit); };
@@ -245,8 +247,9 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
             if (auto wrong = units::against_starting(item.path.substr(unit_prefix.size()), settings_of); !wrong.empty())
                 found.emplace(item.package, wrong.append(" on ").append(node));
             auto question = question_for_lacks(config, item);
-            if (auto lack = question.empty() ? "" : lack_asked_for(question, systemd); !lack.empty())
-                found.emplace(item.package, lack_text(lack, node));
+            const auto lack = question.empty() ? "" : lack_asked_for(question, systemd);
+            if (!lack.empty()) found.emplace(item.package, lack_text(lack, node));
+            if (lack.contains(for_unit_stop)) lacks_for_stop.emplace(item.package, lack);
             if (systemd.is_silent() && former.contains(item.package)) found.insert(*former.find(item.package));
             continue;
         }
@@ -261,11 +264,15 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
             if (wrong.severity != problem::level::error) continue;
             found.emplace(package, wrong.message);
             // A package has one finding. No other may hide that its halt would fail.
-            if (wrong.keyword != "halt_script" && !wrong.keyword.starts_with("external_")) continue;
+            const auto& keyword = wrong.keyword;
+            if (keyword != "halt_script" && keyword != "resource_param" && !keyword.starts_with("external_")) continue;
             found[package] = wrong.message;
             break;
         }
     }
+    // The other finding stays at the end, because the plan reads there whether a start is sure to fail.
+    for (const auto& [package, lack] : lacks_for_stop)
+        if (auto& text = found[package]; !text.contains(for_unit_stop)) text.insert(0, lack + ", and: ");
     return found;
 }
 

@@ -121,13 +121,19 @@ public:
     std::string find(const settings& top) && {
         needed_ = {top.one("Id")};
         parts_ = parts_among(relations_in(settings_of_), needed_.front());
+        // This comes first, so that no other lack hides that a halt would fail.
+        if (auto lack = lack_for_stop(top); !lack.empty()) return lack;
+        for (const auto& name : parts_)
+            if (auto lack = lack_for_stop(settings_of_(name)); !lack.empty()) return lack;
         for (std::size_t i = 0; i < std::min(needed_.size(), units_max); ++i)
             if (auto lack = add_needs_of(settings_of_(needed_[i])); !lack.empty()) return lack;
         if (runs_nothing(top) && parts_.empty()) return needed_.front() + " has no parts";
         for (const auto& name : needed_) {
             const auto unit = settings_of_(name);
             if (name != needed_.front() && has_condition(unit)) continue;
-            if (auto program = missing_program(unit); !program.empty())
+            const bool may_be_made = has_word(coming_, "/");
+            if (auto program = missing_program(unit, {"ExecStartPre", "ExecStart", "ExecStartPost"}, may_be_made);
+                !program.empty())
                 return needs(name, program, "missing or not executable");
             if (auto account = may_get_users_ ? "" : missing_account(unit); !account.empty())
                 return needs(name, account, "missing");
@@ -169,13 +175,21 @@ private:
         return {};
     }
 
-    [[nodiscard]] std::string missing_program(const settings& unit) const {
+    // Most units of another type halt all the same, because systemd then ends their processes by signals.
+    [[nodiscard]] std::string lack_for_stop(const settings& unit) const {
+        if (unit.one("Type") != "oneshot" || (unit.one("Id") != needed_.front() && has_condition(unit))) return {};
+        const auto program = missing_program(unit, {"ExecStop"}, true);
+        return program.empty() ? "" : needs(unit.one("Id"), program + for_unit_stop, "missing or not executable");
+    }
+
+    // `may_be_made`: something that runs earlier could bring the program.
+    [[nodiscard]] std::string missing_program(const settings& unit, std::initializer_list<const char*> keys,
+                                              bool may_be_made) const {
         if (!unit.all_of({"RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "MountImages",
                           "ExtensionImages", "ExtensionDirectories"})
                  .empty())
             return {};
-        bool may_be_made = has_word(coming_, "/");  // by something that runs earlier
-        for (const char* key : {"ExecStartPre", "ExecStart"})
+        for (const char* key : keys)
             for (const auto& each : unit.commands.contains(key) ? unit.commands.at(key) : std::vector<command>()) {
                 bool is_optional = each.flags && has_word(*each.flags, "ignore-failure");
                 is_optional = is_optional || (!each.program.starts_with('/') && !unit.all("ExecSearchPath").empty());

@@ -43,6 +43,16 @@ class PartsOfUnits(MachinesCase):
             self.on("node1", f"test -e /run/{name}.up; systemctl unmask {name}; hactl package halt {name}")
             self.on("node1", f"test ! -e /run/{name}.up")
 
+    def test_the_programs_that_run_after_the_start_are_looked_for(self):
+        self.on("node1", "cp /bin/true /usr/local/bin/post; cp /bin/rm /usr/local/bin/down")
+        self.add("late", HANDS_OVER.replace("/bin/rm", "/usr/local/bin/down") + "ExecStartPost=/usr/local/bin/post\n")
+        self.on("node1", "rm /usr/local/bin/post; hactl cluster check")
+        self.until("node1", STATUS, "late.service needs /usr/local/bin/post, which is missing")
+        self.on("node1", "rm /usr/local/bin/down")
+        self.assertIn("A halt may fail", self.refused("node1", "hactl node halt node1"))
+        self.until("node1", STATUS, "late.service needs /usr/local/bin/down for its ExecStop=")
+        self.on("node1", "test -e /run/late.up")
+
     def test_an_edited_stop_command_is_not_believed_at_once(self):
         self.add("box", HANDS_OVER, as_part=False)
         self.on("node1", "sed -i s/N.up/N.new/ /usr/lib/systemd/system/box.service; systemctl daemon-reload")

@@ -103,13 +103,8 @@ public:
         }
         for (const auto& item : package.resources) {
             if (item.plugin == "systemd-unit") unit(item);
-            for (const auto& param : item.params)
-                if (item.plugin == "ocf" && param.name == "agent")
-                    add(ocf_agent_path(param.value), "resource_param", param.where, true);
-            if (item.plugin != "init-script") continue;
             auto where = item.where;
-            auto path = init_script_of(item, where);
-            add(path, "resource_param", where, true);
+            if (auto path = program_of_resource(item, where); !path.empty()) add(path, "resource_param", where, true);
         }
         // Each file is listed once, and the rules for root are the stricter ones. So root's services come first.
         for (bool by_root : {true, false})
@@ -285,6 +280,16 @@ std::string init_script_of(const plugin_instance& item, source_position& where) 
         if (param.name != "script" || param.value.empty()) continue;
         where = param.where;
         return !param.value.contains('/') ? "/etc/init.d/" + param.value : param.value;
+    }
+    return {};
+}
+
+std::string program_of_resource(const plugin_instance& item, source_position& where) {
+    if (item.plugin == "init-script") return init_script_of(item, where);
+    for (const auto& param : item.params) {
+        if (item.plugin != "ocf" || param.name != "agent") continue;
+        where = param.where;
+        return ocf_agent_path(param.value);
     }
     return {};
 }

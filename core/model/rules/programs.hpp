@@ -106,6 +106,8 @@ struct named_program {
 [[nodiscard]] std::string init_script_behind_agent(const plugin_instance& item);
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.
 [[nodiscard]] std::string init_script_of(const plugin_instance& item, source_position& where);
+// The same for the script or the agent that an init-script or an ocf resource calls. Empty for other plugins.
+[[nodiscard]] std::string program_of_resource(const plugin_instance& item, source_position& where);
 
 // Returns all files that the packages name by an absolute path, each once per package, in the order of the
 // configuration. Files on a file system that a package mounts are left out, because they are there only while it runs.

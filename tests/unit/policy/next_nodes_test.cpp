@@ -71,7 +71,11 @@ TEST_CASE("neither a failback nor the move of another package halts one that cou
 }
 
 TEST_CASE("a package is not moved while its node lacks a script that the halt would call") {
-    situation s(text(two_strips) + "  external_script /p/ext\n");
+    const std::string part =
+        GENERATE("  external_script /p/ext\n",
+                 "  resource_name r\n  resource_plugin init-script\n  resource_param script /p/ext\n",
+                 "  resource_name r\n  resource_plugin ocf\n  resource_param agent /p/ext\n");
+    situation s(text(two_strips) + part);
     const cluster::package_move move{.package = "web", .node = "n2"};
     auto& alarm = s.lab.state.alarms["web program_missing n1"].text;
     alarm = "node n1 could not run package web: /p/server is missing on n1";
