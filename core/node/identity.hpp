@@ -19,13 +19,14 @@ struct start_info {
     std::uint64_t snapshot_every = 2'000;  // entries; the same on all nodes, so that snapshots can be compared
     std::uint32_t feature_level = own_feature_level;  // another one only in a simulation
     bool probes_devices = true;                       // false in simulations that are not about device probes
+    bool looks_at_programs = false;                   // a strays_seen with `first_look_over` will come
     // The store has lost data, so it has a new name and no longer counts as the same voter (R7).
     bool went_back = false;
     bool record_lost = false;  // the record of the packages that may be active here is incomplete
     std::string trouble;       // what happened to the store, in words
     std::string cramped;       // its disk has too little room for it, in words
     MAINSTAY_FIELDS(name, boot, store, seed, log, local, watchdog, kernel, snapshot_every, feature_level,
-                    probes_devices, went_back, record_lost, trouble, cramped)
+                    probes_devices, looks_at_programs, went_back, record_lost, trouble, cramped)
 };
 
 struct identity {
@@ -40,7 +41,9 @@ struct identity {
     std::optional<cluster_membership> joined = {};  // a leader has taken this empty store in
     time_point founded_at = time_point::min();      // this daemon has founded the cluster then
     bool leaves = false;                            // the daemon was told to end for good
-    MAINSTAY_FIELDS(name, id, boot, store, seed, kernel, watchdog, feature_level, joined, founded_at, leaves)
+    bool is_looking = false;  // the log does not have the result of this daemon's first look at the programs yet
+    MAINSTAY_FIELDS(name, id, boot, store, seed, kernel, watchdog, feature_level, joined, founded_at, leaves,
+                    is_looking)
 };
 
 }  // namespace mainstay::node

@@ -212,8 +212,9 @@ struct strays_seen {
     bool programs_seen = false;  // `missing` is complete already
     bool ports_seen = true;      // false: this daemon does not know yet which ports the packages of other nodes need
     std::set<std::string> not_seen_down;  // packages with a server that runs, or whose status is still awaited
+    bool first_look_over = false;         // a look with the cluster's present configuration has ended
     bool operator==(const strays_seen&) const = default;
-    MAINSTAY_FIELDS(complete, programs_seen, ports_seen, parts, missing, unlocked, not_seen_down)
+    MAINSTAY_FIELDS(complete, programs_seen, ports_seen, parts, missing, unlocked, not_seen_down, first_look_over)
 };
 
 // All heartbeat links of this node, each with its fault on this machine in words: device gone, set down, nothing can be

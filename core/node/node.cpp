@@ -20,6 +20,7 @@ node::node(const start_info& info, moment at)
       alarms_(info),
       fencing_(info.probes_devices) {
     out_.start_life(self_.boot);
+    self_.is_looking = info.looks_at_programs;
     auto& record = journal_.record() = read_stored_form(info.local).value_or(local_record{});
     // Packages of an earlier life of the machine have ended with that life.
     std::erase_if(record.packages,
@@ -86,6 +87,7 @@ void node::finish_turn(turn& now, bool with_packages) {
         MAINSTAY_ASSERT(round < 1000);
         again = apply_committed(now, false);
         lease_.end_if_proven_dead(now, packages_.any(journal_.record()));
+        self_.is_looking = self_.is_looking && !packages_.relied_on().is_first_look_told(now);
         fencing_.begin_requested(now);
         if (lease_.tend_detachment(now) && packages_.let_go(now)) lease_.have_let_go(now);
         links_.follow(now);

@@ -259,8 +259,8 @@ private:
                });
     }
 
-    // A failback waits for a link of its node, and any other halt may be only for that failback. But a package that has
-    // failed or must leave can't wait so long for its dependents, or for room.
+    // A failback waits for a link or the first look of its node, and any other halt may be only for that failback. But
+    // a package that has failed or must leave can't wait so long for its dependents, or for room.
     [[nodiscard]] bool waits_with_failback(const subject& item) const {
         auto is_early = [this](const subject& each) {
             return each.why == subject::choice::back_to_first && each.may_stay() && each.where != each.here &&

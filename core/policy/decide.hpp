@@ -32,7 +32,7 @@ struct view {
     std::set<node_id> unheard;
     std::set<node_id> standing_still;  // only their machines are heard, so they can't fence (D9)
     // These nodes have just joined or got a subnet back, and one of their links has not worked since. A failback waits
-    // for that link or its alarm.
+    // for that link or its alarm. It also waits for the first look of a node at its programs.
     std::set<node_id> untried;
     // The maintenance of these packages is due to end, and the last look at their parts is from before that time.
     std::set<std::string> looked_too_early;

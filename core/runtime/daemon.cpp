@@ -483,6 +483,7 @@ private:
         info.store = known.store;
         randombytes_buf(&info.seed, sizeof info.seed);
         info.kernel = known.kernel;
+        info.looks_at_programs = true;
         info.log = known.log;
         info.local = known.local;
         info.went_back = known.went_back;

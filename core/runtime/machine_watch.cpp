@@ -176,7 +176,9 @@ void machine_watch::take(service_files now) {
 // A node that was off when a package was added has no lock for its unit, and may have started it at boot. So a node
 // that has just joined does not wait for three looks to say so.
 void machine_watch::look_between() {
-    if (early_looks_ == early_looks_max || !around_.core().settled()) return;
+    if (!around_.core().settled()) return;
+    if (!first_look_over_) finish_first_look();
+    if (early_looks_ == early_looks_max) return;
     // The first look asks for the ports of the packages, and the next one sees whether they are free.
     if (++early_looks_ <= early_port_looks) ports_.look(around_.core().state(), packages_begun());
     servers_.hurry();
@@ -390,6 +392,14 @@ void machine_watch::look_for_missing_programs() {
         });
 }
 
+// A failback waits for this. The look at the daemon's start may have been for an old configuration, or for none.
+void machine_watch::finish_first_look() {
+    if (programs_changed_ && !reads_programs_) look_for_missing_programs();
+    if (!programs_seen_ || programs_changed_ || reads_programs_ || tries_plugins_) return;
+    first_look_over_ = true;
+    tell({told_.parts});
+}
+
 // A fence or a start needs a new plugin host, and the hosts that run do not show whether a new one works. Somebody may
 // have killed the new host, so a changed result counts only after a second try.
 void machine_watch::try_plugins(bool is_second_try) {
@@ -413,6 +423,7 @@ void machine_watch::tell(node::strays_seen now) {
     now.missing.merge(servers_.unloadable());
     now.missing.merge(ports_.taken());
     now.programs_seen = programs_seen_;
+    now.first_look_over = first_look_over_;
     now.ports_seen = ports_.has_looked();
     now.unlocked = around_.unlocked();
     if (now == told_) return;

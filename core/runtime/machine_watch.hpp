@@ -84,6 +84,7 @@ private:
     void ask_about_servers(const std::set<std::string>& begun);
     void look_for_lost_addresses(const std::vector<host_address>& here) const;
     void look_for_missing_programs();
+    void finish_first_look();
     void try_plugins(bool is_second_try = false);
     void tell(node::strays_seen now);
 
@@ -107,6 +108,7 @@ private:
     load_troubles load_troubles_;
     bool programs_changed_ = false;
     bool programs_seen_ = false;
+    bool first_look_over_ = false;
     std::map<std::string, std::string> strays_;   // as the last look found them
     std::map<std::string, std::string> missing_;  // programs, by package
     std::map<std::string, std::string> copies_;   // of services, by package

@@ -358,6 +358,10 @@ void world::has_by_itself(const std::string& name, std::map<std::string, std::st
     deliver(at(name), node::strays_seen{std::move(parts), {}});
 }
 
+void world::first_look(const std::string& name, std::map<std::string, std::string> missing) {
+    deliver(at(name), node::strays_seen{.missing = std::move(missing), .first_look_over = true});
+}
+
 void world::resource_comes_back(const std::string& name, const std::string& instance) {
     say(at(name), "put back by hand: " + instance);
     at(name).resources[instance.substr(0, instance.find('/'))].insert(instance);

@@ -147,6 +147,7 @@ void world::boot_daemon(machine& where, bool machine_booted) {
     info.snapshot_every = snapshot_every;
     info.feature_level = where.feature_level = where.installed;
     info.probes_devices = probes_devices;
+    info.looks_at_programs = looks_at_programs;
     where.unsynced.clear();
     where.stores_done = 0;
     where.disk_busy = false;

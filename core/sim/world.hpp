@@ -148,6 +148,7 @@ public:
     void no_device_for(std::set<std::string> names) { no_device_for_ = std::move(names); }
     bool batches_datagrams = false;  // two of three leave the packages to the next input, as in a daemon that is behind
     bool probes_devices = false;     // off by default, so that older seeds and transcripts stay unchanged
+    bool looks_at_programs = false;  // each new daemon waits for first_look()
     void disk_takes(const std::string& name, duration per_sync);  // 0 = the weather decides
     // Every write fails: the daemon has its guard reset the machine (what the page cache holds may be lost).
     void disk_fails(const std::string& name, duration how_long);
@@ -166,6 +167,8 @@ public:
     void resource_vanishes(const std::string& name, const std::string& instance);
     // The machine has these parts of packages, although Mainstay has not started them there.
     void has_by_itself(const std::string& name, std::map<std::string, std::string> parts);
+    // The daemon's first look at the programs is over. By package: what this machine lacks.
+    void first_look(const std::string& name, std::map<std::string, std::string> missing);
     // Somebody has put a vanished part back by hand.
     void resource_comes_back(const std::string& name, const std::string& instance);
     std::uint64_t admin(const std::string& name, node::admin_body body, duration patience = duration{30'000'000});

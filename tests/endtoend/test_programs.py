@@ -22,6 +22,10 @@ service_name mail_probe
   service_cmd /etc/mainstay/mail-probe --every 5
 """
 ONLY_SCRIPTS = PACKAGE[:PACKAGE.index("external_script")]
+WITH_INIT_SCRIPT = ONLY_SCRIPTS + PACKAGE[PACKAGE.index("resource_name"):PACKAGE.index("service_name")]
+INIT_SCRIPT = """#!/bin/sh
+case $1 in start) touch /run/mail.up ;; stop) rm -f /run/mail.up ;; status) [ -e /run/mail.up ] || exit 3 ;; esac
+"""
 NAMES = ("run", "halt", "check", "init", "probe")
 
 
@@ -151,6 +155,32 @@ class Programs(MainstayCase):
             self.lab.wait_running("mail", node)
             self.script("halt", nodes=[node])
             self.lab.hactl("node3", "package", "halt", "mail")
+
+    def test_a_move_looks_at_the_init_script_first(self):
+        self.lab.write("node1", "/etc/mainstay/packages/mail.conf", WITH_INIT_SCRIPT)
+        self.script("init", INIT_SCRIPT)
+        self.hactl("apply", code=0)
+        self.lab.hactl("node1", "package", "start", "mail", "node1")
+        os.remove(self.lab.path("node1", "/etc/mainstay/mail-run"))  # this must not hide the other lack
+        self.script("init", INIT_SCRIPT, nodes=["node1"], mode=0o644)
+        run = self.lab.hactl("node3", "package", "move", "mail", "node2", check=False)
+        self.assertIn("/etc/mainstay/mail-init is not executable on node1", run.stderr)
+        self.assertNotIn("halt mail", self.lab.hactl("node1", "history").stdout)
+        self.script("init", INIT_SCRIPT, nodes=["node1"])
+
+    def test_a_failback_waits_for_the_first_look_of_its_node(self):
+        self.lab.write("node1", "/etc/mainstay/packages/mail.conf", ONLY_SCRIPTS + "failback_policy automatic\n")
+        self.hactl("apply", code=0)
+        self.lab.hactl("node1", "package", "enable", "mail")
+        self.lab.wait_running("mail", "node1")
+        self.lab.power_off("node1")
+        self.lab.wait_running("mail", "node2")
+        os.remove(self.lab.path("node1", "/etc/mainstay/mail-run"))
+        self.lab.power_on("node1")
+        self.lab.wait("the alarm", lambda: "missing on node1" in self.lab.hactl("node2", "history").stdout)
+        self.assertNotIn("halt mail on node2", self.lab.hactl("node2", "history").stdout)
+        self.script("run")
+        self.lab.wait_running("mail", "node1")
 
     def test_a_move_looks_at_the_new_node_of_a_package_that_has_to_give_way(self):
         lab = self.lab

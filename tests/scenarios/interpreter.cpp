@@ -152,10 +152,10 @@ void interpreter::command(const words& said) {
     if (verb == "kill-service") return world().kill_service(name, said.size() > 2 ? said[2] : std::string());
     if (verb == "vanish")
         return world().resource_vanishes(name, said.at(2) + (said.size() > 3 ? " " + said.at(3) : ""));
-    if (verb == "has-by-itself") {
+    if (verb == "has-by-itself" || verb == "first-look") {
         std::map<std::string, std::string> parts;
         for (std::size_t i = 3; i < said.size(); ++i) parts[said[2]] += (i > 3 ? " " : "") + said[i];
-        return world().has_by_itself(name, std::move(parts));
+        return verb == "first-look" ? world().first_look(name, parts) : world().has_by_itself(name, parts);
     }
     if (verb == "comes-back")
         return world().resource_comes_back(name, said.at(2) + (said.size() > 3 ? " " + said.at(3) : ""));
@@ -288,7 +288,7 @@ void interpreter::cluster(const words& said) {
     static const std::set<std::string> of_the_text{
         "sites",    "arbitrators",   "nodes",        "capacity",         "package_limit",
         "watchdog", "stonith",       "power_source", "on_battery_after", "on_battery_action",
-        "probes",   "notifier_node", "spare",        "event_node"};
+        "probes",   "notifier_node", "spare",        "event_node",       "looks"};
     for (const auto& [name, value] : given)
         if (!of_the_text.contains(name)) text_.append(name).append(" ").append(value).append("\n");
     for (int i = 1; i <= count; ++i) {
@@ -326,6 +326,7 @@ void interpreter::cluster(const words& said) {
     world_ = std::make_unique<sim::world>(seed, machines, text_);
     world_->random().steady = true;
     world_->probes_devices = given.contains("probes");
+    world_->looks_at_programs = given.contains("looks");
     world_->trace = [this](const std::string& line) { heard(line); };
 }
 

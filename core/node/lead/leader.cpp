@@ -107,6 +107,20 @@ std::set<std::string> looked_too_early(const view& now) {
     return names;
 }
 
+// These nodes have just joined, and have not said yet which programs they lack. A look may hang on a file server, so it
+// does not count for ever.
+std::set<node_id> still_looking(const view& now) {
+    constexpr duration look_max{20'000'000};
+    std::set<node_id> list;
+    for (const auto& [id, item] : now.state.nodes) {
+        const auto* known = now.heard.find(id);
+        const bool looks =
+            id == now.self.id ? now.self.is_looking : known != nullptr && known->last.lease == beat::still_looks;
+        if (looks && std::chrono::abs(duration{now.wall.us - item.status_by.when.us}) < look_max) list.insert(id);
+    }
+    return list;
+}
+
 // The peer's clock has gone on while this machine was paused, so beats that were held back look newer than they are.
 // Soon after a pause only an answer to a later beat of ours counts.
 bool has_lived_after(const view& now, const peer& known, time_point when) {
@@ -327,6 +341,7 @@ void leader::decide(turn& now, const stall_watch& stalls) {
     seen.unconfirmed = stalls.unconfirmed(now);
     seen.looked_too_early = looked_too_early(now);
     seen.untried = now.links.untried(now);
+    seen.untried.merge(still_looking(now));
     // The same state and the same view give the same answer until a timer is due. Most turns are like that.
     bool same = decided_ && decided_->applied == now.state.applied && decided_->term == now.raft.current_term() &&
                 decided_->seen.same_but_later(seen) && now.at < decided_->look_again &&

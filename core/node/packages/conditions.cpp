@@ -174,6 +174,12 @@ bool conditions::is_unfit_for(const view& now, const std::string& package) const
     return strays_.missing.contains(package) || !cluster::reported_lack(now.state, package, now.self.id).empty();
 }
 
+bool conditions::is_first_look_told(const view& now) const {
+    return strays_.first_look_over && std::ranges::none_of(strays_.missing, [&now](const auto& item) {
+               return cluster::reported_lack(now.state, item.first, now.self.id).empty();
+           });
+}
+
 // Reports only what differs from the log. `said` empty: nothing is wrong with the package here.
 void conditions::report_of_package(turn& now, const std::string& package, const char* event, const std::string& said) {
     bool is_known = strays_.complete || (strays_.programs_seen && std::string_view(event) == cluster::program_event);

@@ -26,6 +26,8 @@ public:
     [[nodiscard]] std::vector<cluster::lacking> lacking(const view& now, const package_config& config) const;
     // The last look, or an alarm from before the last boot, says that this node could not run the package.
     [[nodiscard]] bool is_unfit_for(const view& now, const std::string& package) const;
+    // The first look at the programs is over, and the log has all that it found.
+    [[nodiscard]] bool is_first_look_told(const view& now) const;
     [[nodiscard]] std::set<std::string> subnets_down() const;
     [[nodiscard]] time_point deadline(time_point at) const;
     // A subnet of its addresses is down here.

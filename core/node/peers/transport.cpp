@@ -464,7 +464,9 @@ bool transport::publish(turn& now) {
     item.leader = now.raft.leads() && now.raft.stable_term() == now.raft.current_term();
     item.acknowledges = item.leader && now.raft.may_decide() && now.raft.quorate(now.at);
     item.commit = now.raft.told_commit();
-    item.lease = !item.leader && now.ask.are_overdue(now) ? beat::reports_wait : now.times.lease;
+    item.lease = now.times.lease;
+    if (!item.leader && now.self.is_looking) item.lease = beat::still_looks;
+    if (!item.leader && now.ask.are_overdue(now)) item.lease = beat::reports_wait;
     item.heard = now.heard.entries(now.at, now.times.member_timeout / 2);
     if (item.leader && !mutated(mutation::lease_names_no_entry))
         item.newest_package_entry = now.replicated.newest_package_entry();
