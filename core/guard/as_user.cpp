@@ -76,7 +76,7 @@ std::vector<std::string> command_as_user(const std::string& user, std::vector<st
     return argv;
 }
 
-int exec_as_user(const char* user, std::vector<std::string> argv) {
+int exec_as_user(const char* user, std::vector<std::string> argv, bool is_service) {
     constexpr int could_not_run = 126;
     auto found = unprivileged_account(user);
     if (!found) {
@@ -89,6 +89,7 @@ int exec_as_user(const char* user, std::vector<std::string> argv) {
         ::setenv("LOGNAME", user, 1) == 0) {
         await_writer(argv);
         argv = with_fitting_shell(argv);
+        if (is_service) argv = outlasting_reloads(argv);
         std::vector<char*> words(argv.size() + 1);
         std::transform(argv.begin(), argv.end(), words.begin(), [](auto& word) { return word.data(); });
         machine::exec_when_written([&words] { ::execv(words[0], words.data()); });

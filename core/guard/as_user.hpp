@@ -15,6 +15,7 @@
 namespace mainstay::guard {
 
 inline constexpr std::string_view as_user_option = "--as-user";
+inline constexpr std::string_view service_as_user_option = "--service-as-user";  // only the guard itself gives it
 
 struct account {
     uid_t uid = 0;
@@ -33,6 +34,6 @@ struct account {
 [[nodiscard]] std::vector<std::string> command_as_user(const std::string& user, std::vector<std::string> argv);
 
 // Replaces this process. If that fails, it prints the reason and returns an exit code.
-[[nodiscard]] int exec_as_user(const char* user, std::vector<std::string> argv);
+[[nodiscard]] int exec_as_user(const char* user, std::vector<std::string> argv, bool is_service);
 
 }  // namespace mainstay::guard

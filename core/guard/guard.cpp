@@ -239,6 +239,7 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
     launch_request request{message.argv, message.environment, message.directory, message.wants_socket};
     request.brand = brand_of(mark);
     request.open_files = open_files_;
+    request.is_service = message.label.starts_with("service:");
     request.environment.emplace_back("MAINSTAY_PROCESS", mark);
     if (message.label.starts_with("plugin:")) request.environment.emplace_back("MAINSTAY_RUN_DIR", options_.run_dir);
     if (!is_validation(message)) request.group = groups_.join(message.package);

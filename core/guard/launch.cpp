@@ -145,6 +145,7 @@ void keep_log_variable_safe(char** environment) {
     if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request)) give_up(report_fd);
     keep_log_variable_safe(environment);
     auto command = with_fitting_shell(request.argv);
+    if (request.is_service) command = outlasting_reloads(command);
     machine::exec_when_written([&] { ::execvpe(command.front().c_str(), pointers(command).data(), environment); });
     give_up(report_fd);
     ::_exit(127);

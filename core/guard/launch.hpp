@@ -24,6 +24,7 @@ struct launch_request {
     std::optional<std::uint64_t> brand = {};  // for take_brand
     int give = -1;                            // a descriptor of ours that becomes 3, instead of the socket
     std::uint64_t open_files = 0;             // soft limit of open files; 0 = the same as ours
+    bool is_service = false;
 };
 
 struct launched {

@@ -119,8 +119,9 @@ void be_punctual() {
 }  // namespace
 
 int main(int argc, char** argv) {
-    if (argc > 3 && argv[1] == mainstay::guard::as_user_option)
-        return mainstay::guard::exec_as_user(argv[2], {argv + 3, argv + argc});
+    const bool is_service = argc > 3 && argv[1] == mainstay::guard::service_as_user_option;
+    if (is_service || (argc > 3 && argv[1] == mainstay::guard::as_user_option))
+        return mainstay::guard::exec_as_user(argv[2], {argv + 3, argv + argc}, is_service);
     guard_options options;
     options.daemon = daemon_beside_us();
     if (int code = read_options(argc, argv, options); code != 0) return code - 1;

@@ -8,6 +8,7 @@
 
 #include "base/command_line.hpp"
 #include "base/script_text.hpp"
+#include "guard/as_user.hpp"
 #include "guard/own_path.hpp"
 #include "machine/busy_program.hpp"
 
@@ -74,9 +75,6 @@ std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
         std::string shell;
         for (const auto& word : shell_before(program)) shell.append("'").append(word).append("' ");
         if (auto at = place_in(argv[2], program); at != std::string::npos) argv[2].insert(at, shell);
-        // `pkill -HUP -u USER` is meant for the server, and must not end the shell above it. The server inherits no
-        // trap.
-        if (!argv[2].starts_with("exec ")) argv[2].insert(0, "trap : HUP USR1 USR2; ");
     } else if (std::error_code none;
                argv.front().starts_with('/') && std::filesystem::file_size(argv.front(), none) == 0) {
         // An empty script would succeed, and a halt that did nothing would count as a proof. After exit 126 another
@@ -87,6 +85,14 @@ std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
         auto shell = shell_before(argv.front());
         argv.insert(argv.begin(), shell.begin(), shell.end());
     }
+    return argv;
+}
+
+// The server inherits no trap. Checks get none: it keeps bash from replacing itself, and `pgrep -f` would find the
+// shell.
+std::vector<std::string> outlasting_reloads(std::vector<std::string> argv) {
+    if (argv.size() > 1 && argv[1] == as_user_option) argv[1] = service_as_user_option;
+    if (is_shell_line(argv) && !argv[2].starts_with("exec ")) argv[2].insert(0, "trap : HUP USR1 USR2; ");
     return argv;
 }
 

@@ -18,8 +18,10 @@ namespace mainstay::guard {
 void await_writer(const std::vector<std::string>& argv);
 
 // Puts a shell before the script if its own first line names none, or the wrong one (base/script_text.hpp). For
-// `/bin/sh -c LINE` it does so for the first program of LINE, and lets that shell outlast the signals for a reload. It
-// waits for the disk.
+// `/bin/sh -c LINE` it does so for the first program of LINE. It waits for the disk.
 [[nodiscard]] std::vector<std::string> with_fitting_shell(std::vector<std::string> argv);
+
+// For a service. `pkill -HUP -u USER` is meant for the server, and must not end the shell above it.
+[[nodiscard]] std::vector<std::string> outlasting_reloads(std::vector<std::string> argv);
 
 }  // namespace mainstay::guard

@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "guard/as_user.hpp"
 #include "guard/log_file.hpp"
 #include "guard/process.hpp"
 #include "real_guard.hpp"
@@ -45,8 +46,8 @@ TEST_CASE("a process runs with its environment and directory, and its end is tol
 TEST_CASE("a signal is told as a signal") {
     real_guard g;
     g.connect();
-    g.run("kill -ALRM $$");
-    CHECK(g.expect<exited>().signal == SIGALRM);
+    g.run("kill -USR1 $$");
+    CHECK(g.expect<exited>().signal == SIGUSR1);
 }
 
 TEST_CASE("a signal for a reload reaches the server, and does not end the shell above it") {
@@ -54,7 +55,12 @@ TEST_CASE("a signal for a reload reaches the server, and does not end the shell 
     g.connect();
     const std::string name = GENERATE("HUP", "USR1", "USR2");
     // A shell can't trap a signal that it has inherited as ignored.
-    g.run("cd / && sh -c 'trap \"echo reloads\" " + name + "; kill -" + name + " $PPID $$; exit 7'");
+    start_process service{.request = request_id{70}, .label = "service:s"};
+    service.argv = {"/bin/sh", "-c",
+                    "cd / && sh -c 'trap \"echo reloads\" " + name + "; kill -" + name + " $PPID $$; exit 7'"};
+    if (GENERATE(false, true)) service.argv = command_as_user("nobody", service.argv);
+    g.send(service);
+    g.expect<started>();
     const auto end = g.expect<exited>();
     CHECK(end.exit_code == 7);
     CHECK(end.tail == "reloads\n");
