@@ -249,8 +249,8 @@ struct service_restarted {
     std::string package;
     mainstay::generation generation;
     std::string service;
-    std::uint32_t count = 0;
-    std::string detail;  // how it has ended; empty = the entry only corrects the count
+    std::uint32_t count = 0;  // 0 with a detail: it has stayed up for service_restart_heal_time
+    std::string detail;       // how it has ended; empty = the entry only corrects the count
     MAINSTAY_FIELDS(package, generation, service, count, detail)
 };
 

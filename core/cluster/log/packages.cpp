@@ -221,6 +221,10 @@ void describe(story& told, const service_restarted& body) {
                         "service " + body.service + " of " + body.package +
                             " has ended with a restart of what it needs, so its count of restarts is " +
                             std::to_string(body.count) + " again");
+    if (body.count == 0)
+        return told.say("restarts_reset",
+                        "service " + body.service + " of " + body.package +
+                            " has stayed up for service_restart_heal_time, so its restarts are counted anew");
     told.say("service_restarted", "service " + body.service + " of " + body.package + " died (" + body.detail +
                                       "), restart " + std::to_string(body.count));
 }

@@ -183,6 +183,21 @@ void services::note_whether_it_ran(const situation& now, service& own, const pro
                                        : own.never_ran && at < own.started + first_moment);
 }
 
+// A new daemon does not know when the service has started, so it counts the time from its own start.
+bool services::has_healed(const service_config& config, const service& own, time_point at) {
+    const auto since = own.started != time_point::min() ? own.started : own.adopted;
+    return config.restart_heal && at - *config.restart_heal >= since && own.watch.was_ready();
+}
+
+// The log is told, because the status and the next daemon take the count from there.
+void services::heal(situation& now, held_part& held, time_point at) {
+    auto& own = all_[held.what.name];
+    if (own.restarts == 0 || !own.process || now.behind || !now.runs() || held.leaving) return;
+    if (!has_healed(settings_of(now, held), own, at)) return;
+    own.restarts = held.restarts = 0;
+    now.news.push_back({.detail = "not again within service_restart_heal_time", .service = held.what.name});
+}
+
 void services::ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out) {
     const auto& name = held.what.name;
     const auto& config = settings_of(now, held);
@@ -219,9 +234,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (own.on_trial) fail_trial(now, held, how, at);
     if (now.maintained) return own.on_trial ? void() : ended_in_maintenance(now, name, how);
     if (may_end_for_free(now, own, at)) return restart_for_free(now, held, how, at, out);
-    const auto since = own.started != time_point::min() ? own.started : own.adopted;
-    bool healed = config.restart_heal && at - *config.restart_heal >= since;
-    if (healed && own.watch.was_ready()) own.restarts = 0;
+    if (has_healed(config, own, at)) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
     if (limit && own.restarts < *limit && may_rest_on_a_restart(now)) plan_recount(own, at);
     // A change may wait for hours before it halts a service that it replaces or removes. That service is restarted
@@ -398,6 +411,7 @@ void services::tick(situation& now, time_point at, effects& out) {
             now.tell("step_over", name_of(held.what) + " stays up", name_of(held.what));
         }
         if (at >= own.recount_at) recount(now, held, at);
+        heal(now, held, at);
         if (at >= own.fails_at) judge_last_end(now, held, at, out);
         if (own.restart_at > at) continue;
         own.restart_at = never;
@@ -507,12 +521,10 @@ bool services::are_ready() const {
 
 // ---- counts of restarts --------------------------------------------------------------------------
 
-// A service that heals begins at 0 with a new daemon: nobody knows how long it has been well.
 void services::restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts) {
     for (const auto& held : now.parts) {
         auto found = counts.find(held.what.name);
-        if (held.what.kind != part_kind::service || found == counts.end() || settings_of(now, held).restart_heal)
-            continue;
+        if (held.what.kind != part_kind::service || found == counts.end()) continue;
         auto& restarts = all_[held.what.name].restarts;
         restarts = std::max(restarts, found->second);
     }

@@ -113,6 +113,8 @@ private:
     };
 
     static void note_whether_it_ran(const situation& now, service& own, const process_exited& exit, time_point at);
+    [[nodiscard]] static bool has_healed(const service_config& config, const service& own, time_point at);
+    void heal(situation& now, held_part& held, time_point at);
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
     [[nodiscard]] bool may_end_for_free(const situation& now, const service& own, time_point at) const;

@@ -113,11 +113,11 @@ TEST_CASE("after a daemon restart a service goes on with the restarts that the c
     config.services[1].restart_max = 2;
     config.services[1].restart_heal = 60'000 * ms;
     runner_lab lab(config);
-    lab.item.restarts_counted({{"probe", 1}, {"feed", 2}});
+    lab.item.restarts_counted({{"probe", 1}, {"feed", 1}});
     lab.item.adopt({{request_id{7}, "web", "service:probe"}, {request_id{8}, "web", "service:feed"}},
                    runner_phase::running, lab.out);
     lab.item.caught_up(lab.now, lab.out);
     CHECK(lab.item.process_ended({request_id{7}, 1, false, ""}, lab.now, lab.out));
     CHECK(lab.item.process_ended({request_id{8}, 1, false, ""}, lab.now, lab.out));
-    CHECK(lab.news() == words{"again probe 2", "again feed 1"});
+    CHECK(lab.news() == words{"again probe 2", "again feed 2"});
 }
