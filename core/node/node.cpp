@@ -284,7 +284,7 @@ void node::send_requests(turn& now) {
 }
 
 void node::publish(turn& now) {
-    const bool acknowledges = transport_.publish(now);
+    const bool acknowledges = transport_.publish(now, packages_.has_untold_end(now));
     if (auto* own = as_leader()) acknowledges ? own->note_acknowledged(peers_, now.at) : own->note_unacknowledged();
     if (!acknowledges) return;
     auto required = mutated(mutation::lease_names_no_entry) ? log_index{} : replica_.newest_package_entry();

@@ -29,6 +29,7 @@ struct view {
     std::set<node_id> unconfirmed;
     // These nodes are not heard, or have not shown that they hear us. It may be too early to call them lost, as after a
     // loss of all power. No start or move counts on them: a package that was sent there would have to wait for a fence.
+    // The same holds for a node that has not reported yet which packages have ended with its lease.
     std::set<node_id> unheard;
     std::set<node_id> standing_still;  // only their machines are heard, so they can't fence (D9)
     // These nodes have just joined or got a subnet back, and one of their links has not worked since. A failback waits

@@ -3,6 +3,7 @@ add_executable(test_scenarios
   drill_test.cpp
   forecast.cpp
   interpreter.cpp
+  outage_test.cpp
   scenarios_test.cpp
   switch_test.cpp
   third_voter_test.cpp)

@@ -274,7 +274,8 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         seen.heard_by_majority[id] = is_spared(now, id, heard);
         seen.silent[id] = silent && !heard.by_majority && !grace && heard.majority_is_deaf;
         if (item.status == cluster::node_status::up) {
-            if (silent) seen.unheard.insert(id);
+            // After an outage of the network, its beats come before its reports. No client may start for its servers.
+            if (silent || now.heard.find(id)->last.lease == beat::untold_end) seen.unheard.insert(id);
             if (daemon_stands_still(now, id)) seen.standing_still.insert(id);
             look_again = std::min(look_again, heard.changes);
             // A leader that is leaving has no vote any more, but what it hears still counts.

@@ -57,6 +57,8 @@ public:
     bool reconcile(turn& now);
     // That generation has run here and is over, even if this node has no quorum to tell.
     [[nodiscard]] bool is_over(const std::string& name, generation number) const;
+    // The log shows a package as running here, but its generation has ended with the lease.
+    [[nodiscard]] bool has_untold_end(const view& now) const;
     // The commands that switch on again what a failed start on this node has switched off since then.
     [[nodiscard]] std::vector<cluster::package_switching> undo_failed_starts(const view& now, time_point since) const;
     void probe_addresses(turn& now, const cluster::fence_request& request);

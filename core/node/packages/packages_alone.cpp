@@ -30,6 +30,14 @@ void packages::mark_generations_over(const view& now) {
     for (auto& [name, item] : runners_) ended_[name] = std::max(ended_[name], item.generation());
 }
 
+bool packages::has_untold_end(const view& now) const {
+    return std::ranges::any_of(ended_, [&now](const auto& ended) {
+        const auto logged = now.state.packages.find(ended.first);
+        return logged != now.state.packages.end() && logged->second.owner == now.self.id &&
+               logged->second.generation == ended.second && logged->second.phase == cluster::package_phase::running;
+    });
+}
+
 void packages::halt_all(turn& now) {
     busy_ = true;
     mark_generations_over(now);

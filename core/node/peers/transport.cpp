@@ -436,7 +436,7 @@ void transport::transmit(turn& now, node_id to, wire_body body) {
     now.out.add(send{"", datagram_of(wrap(now, relay{to, datagram_of(wrap(now, std::move(body)))}))});
 }
 
-bool transport::publish(turn& now) {
+bool transport::publish(turn& now, bool has_untold_end) {
     if (ends_before_it_joins(now)) return false;
     publish_beat out;
     out.period = now.clock.pace();
@@ -466,6 +466,7 @@ bool transport::publish(turn& now) {
     item.commit = now.raft.told_commit();
     item.lease = now.times.lease;
     if (!item.leader && now.self.is_looking) item.lease = beat::still_looks;
+    if (!item.leader && has_untold_end) item.lease = beat::untold_end;
     if (!item.leader && now.ask.are_overdue(now)) item.lease = beat::reports_wait;
     item.heard = now.heard.entries(now.at, now.times.member_timeout / 2);
     if (item.leader && !mutated(mutation::lease_names_no_entry))

@@ -33,7 +33,7 @@ public:
     void ship(turn& now);
     [[nodiscard]] time_point deadline() const { return shipments_.deadline(); }
     // Ends each turn: the beat that the heartbeat thread repeats. True if it acknowledges the others' leases.
-    bool publish(turn& now);
+    bool publish(turn& now, bool has_untold_end);
 
     MAINSTAY_FIELDS(fragments_, shipments_, shipped_under_, callers_, large_sent_, slow_sent_, told_leader_,
                     told_acknowledges_, passed_on_)

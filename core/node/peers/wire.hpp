@@ -46,12 +46,13 @@ struct beat {
                                 // acknowledges leases (R6), up to `newest_package_entry`
     log_index commit;
     log_index newest_package_entry;
-    duration lease{0};  // L, `reports_wait` or `still_looks`
+    duration lease{0};  // L, or one of the values below
     std::vector<heard_entry> heard;
     // A follower sends this in place of the lease while its reports don't show in the log. No build takes a follower's
     // value for a lease, and older builds would drop a beat with one more field.
     static constexpr duration reports_wait{1};
     static constexpr duration still_looks{2};  // sent in that place until the log has the first look at its programs
+    static constexpr duration untold_end{3};   // and while the log shows a package there that has ended with the lease
     // The send time of the newest beat of that life that the sender has heard; min = none.
     [[nodiscard]] time_point echo_for(node_id node, boot_id boot) const;
     MAINSTAY_FIELDS(life, term, leader, acknowledges, commit, newest_package_entry, lease, heard)
